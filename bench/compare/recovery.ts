@@ -1,4 +1,4 @@
-import { gatherStatus } from '../../src/admin/cluster/gather.ts';
+import { gatherStatus } from '../../src/cli/admin/cluster/gather.ts';
 import { drive } from '../harness/client.ts';
 import { repeating } from '../harness/large-loads.ts';
 import { freshPrefix } from '../harness/prepare.ts';

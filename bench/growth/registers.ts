@@ -1,6 +1,6 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { gatherStatus } from '../../src/admin/cluster/gather.ts';
+import { gatherStatus } from '../../src/cli/admin/cluster/gather.ts';
 import { peakMemoryBytes } from '../harness/cpu.ts';
 import { measureRequests } from '../harness/requests.ts';
 import type { Contender } from '../harness/systems/contender.ts';

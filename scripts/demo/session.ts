@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { gatherStatus } from '../../src/admin/cluster/gather.ts';
+import { gatherStatus } from '../../src/cli/admin/cluster/gather.ts';
 import type { Cluster } from '../../test/support/cluster.ts';
 import { parseConsole, runShown, type Shown } from './shell.ts';
 

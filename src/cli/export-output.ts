@@ -1,14 +1,14 @@
 import { fstatSync, ftruncateSync } from 'node:fs';
 import { type FileHandle, open, realpath, rm } from 'node:fs/promises';
-import { readLines } from '../admin/export/lines.ts';
-import { LINE_BYTES_MAX, parseLine } from '../admin/export/parse-line.ts';
-import { Written } from '../admin/export/written.ts';
-import { diskFailure } from '../admin/files/disk-failure.ts';
-import { systemReason } from '../admin/files/system-reason.ts';
-import { giveName, syncNameIfPossible } from '../admin/files/whole-file.ts';
 import { BadInputError } from '../common/contract/errors.ts';
 import { exists, sync } from '../store/files.ts';
 import { type JobLock, lockForJob } from '../store/lock/job-lock.ts';
+import { readLines } from './admin/export/lines.ts';
+import { LINE_BYTES_MAX, parseLine } from './admin/export/parse-line.ts';
+import { Written } from './admin/export/written.ts';
+import { diskFailure } from './admin/files/disk-failure.ts';
+import { systemReason } from './admin/files/system-reason.ts';
+import { giveName, syncNameIfPossible } from './admin/files/whole-file.ts';
 import { say, writeAll, writeOut } from './output.ts';
 
 /** The beginnings of the lines that an export writes. */

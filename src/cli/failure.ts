@@ -1,5 +1,4 @@
 import type { Command } from 'commander';
-import { systemReason } from '../admin/files/system-reason.ts';
 import {
   AnswerTooLargeError,
   RefusedError,
@@ -9,6 +8,7 @@ import {
 } from '../common/contract/errors.ts';
 import { deniedBy, natsFaultOf } from '../common/nats-libraries/nats-errors.ts';
 import { asError } from '../common/thrown.ts';
+import { systemReason } from './admin/files/system-reason.ts';
 import { printLine, say } from './output.ts';
 
 /** The exit codes. The help of each command says which of them it uses, and for what. */

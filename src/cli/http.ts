@@ -8,11 +8,11 @@ import {
   type PerformanceEntry,
   PerformanceObserver,
 } from 'node:perf_hooks';
-import { systemReason } from '../admin/files/system-reason.ts';
 import type { Check, SteleNode } from '../node/index.ts';
 import { type Histogram, millisecondsHistogram } from '../node/observe/histogram.ts';
 import { formatMetrics, type MetricSample, metric } from '../node/observe/prometheus.ts';
 import { type Starting, startingMetrics } from '../node/observe/starting.ts';
+import { systemReason } from './admin/files/system-reason.ts';
 import { NotReadyError } from './patience.ts';
 
 /** An address to listen on. */

@@ -1,10 +1,10 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { STATUS_PATIENCE_MS, STATUS_TIMEOUT_MS } from '../admin/cluster/answers.ts';
 import { firstNotAllowed } from '../common/contract/characters.ts';
 import { problemWithDomain } from '../common/contract/decisions-stream.ts';
 import { problemWithGroup } from '../common/contract/group.ts';
 import { problemWithPrefix } from '../common/contract/names.ts';
 import { DEFAULT_PREFIX } from '../common/contract/subjects.ts';
+import { STATUS_PATIENCE_MS, STATUS_TIMEOUT_MS } from './admin/cluster/answers.ts';
 
 export const DEFAULT_NATS_PORT = 4222;
 /** The number of members of a new cluster of `stele dev`. */

@@ -1,7 +1,7 @@
 import { fstatSync, writeSync } from 'node:fs';
-import { systemReason } from '../admin/files/system-reason.ts';
 import { UnavailableError } from '../common/contract/errors.ts';
 import { decodeUtf8, parseJsonBytes } from '../common/contract/json-bytes.ts';
+import { systemReason } from './admin/files/system-reason.ts';
 
 /**
  * Writes to standard output. Resolves when the system has the data, or nobody reads it any more.
@@ -14,7 +14,7 @@ export async function writeOut(data: string | Uint8Array): Promise<void> {
     else await pass(data);
   } catch (error) {
     if (isReaderGone(error)) return;
-    const { diskFailure } = await import('../admin/files/disk-failure.ts');
+    const { diskFailure } = await import('./admin/files/disk-failure.ts');
     const failure = diskFailure('Standard output', error, 'It is incomplete.');
     if (failure !== error) throw failure;
     const reason = systemReason(error) ?? String(error);

@@ -9,14 +9,14 @@ import { exists, indexFileOf, logOf, rollbackOf } from './files.ts';
 import { completeUpTo, lastKnownTo, readIndex, type SavedIndex } from './index/saved-index.ts';
 import { Journal, readJournalEnd } from './journal/journal.ts';
 import { StoreLock } from './lock/store-lock.ts';
-import { holdsCommit } from './log/log-frames.ts';
-import { findMissingLog } from './log/missing-log.ts';
-import { verifyLog } from './log/verify-log.ts';
-import { readWatermark, requireWatermark } from './log/watermark.ts';
 import { Database, prepareToRead } from './sqlite/database.ts';
 import { type IdentityRow, readIdentity } from './sqlite/identity.ts';
 import { type PeerRow, readPeers } from './sqlite/peers.ts';
 import { checkSchema } from './sqlite/schema.ts';
+import { holdsCommit } from './wal/log-frames.ts';
+import { findMissingLog } from './wal/missing-log.ts';
+import { verifyLog } from './wal/verify-log.ts';
+import { readWatermark, requireWatermark } from './wal/watermark.ts';
 
 /** The size up to which a journal is read whole at every start. 64 MiB take a few tenths of a second. */
 const VERIFY_BYTES_MAX = 67_108_864;

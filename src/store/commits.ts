@@ -18,13 +18,13 @@ import { type Block, blockOf, bytesOf, type Extent, isNew, type Saved, type Writ
 import type { Journal } from './journal/journal.ts';
 import { splitIntoCommits } from './journal/split.ts';
 import type { StoreLock } from './lock/store-lock.ts';
-import type { FileGuard } from './log/file-guard.ts';
-import type { WatermarkWriter } from './log/watermark.ts';
 import { PeerBook } from './peer-book.ts';
 import type { Database } from './sqlite/database.ts';
 import type { IdentityRow } from './sqlite/identity.ts';
 import { writePeers } from './sqlite/peers.ts';
 import type { Scrubber } from './sqlite/scrubber.ts';
+import type { FileGuard } from './wal/file-guard.ts';
+import type { WatermarkWriter } from './wal/watermark.ts';
 import type { WriteQueue } from './write-queue.ts';
 
 /** The parts of an open store: its files are locked and checked, and its incarnation is saved. */

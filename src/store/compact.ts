@@ -18,12 +18,12 @@ import {
 import { unlessDamaged } from './index/saved-index.ts';
 import { Journal } from './journal/journal.ts';
 import { holderOf } from './lock/lock-holder.ts';
-import { markAsLeftOpen } from './log/missing-log.ts';
-import { beginFreshLog } from './log/verify-log.ts';
 import { findStore, openForUpkeep } from './open.ts';
 import { Database, prepareToRead } from './sqlite/database.ts';
 import { requireDrivers } from './sqlite/driver.ts';
 import { Scrubber } from './sqlite/scrubber.ts';
+import { markAsLeftOpen } from './wal/missing-log.ts';
+import { beginFreshLog } from './wal/verify-log.ts';
 
 /*
  * Each database is copied without its free pages. The copy is checked and synced, and then takes the name of the original,

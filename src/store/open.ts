@@ -28,9 +28,6 @@ import { replay } from './index/replay.ts';
 import { IndexFile } from './index/saved-index.ts';
 import { Journal } from './journal/journal.ts';
 import { StoreLock } from './lock/store-lock.ts';
-import { FileGuard } from './log/file-guard.ts';
-import { verifyLog } from './log/verify-log.ts';
-import { WatermarkWriter } from './log/watermark.ts';
 import { migrate, requireRoom } from './migrations/migrate.ts';
 import { isErrno } from './sqlite/codes.ts';
 import { Database, ERASING_PRAGMAS, prepare, prepareToRead, prepareToWrite } from './sqlite/database.ts';
@@ -38,6 +35,9 @@ import { requireDrivers } from './sqlite/driver.ts';
 import { type IdentityRow, writeIdentity } from './sqlite/identity.ts';
 import { Scrubber } from './sqlite/scrubber.ts';
 import { SqliteStore } from './sqlite-store.ts';
+import { FileGuard } from './wal/file-guard.ts';
+import { verifyLog } from './wal/verify-log.ts';
+import { WatermarkWriter } from './wal/watermark.ts';
 
 /** 16 MiB. */
 const CACHE_BYTES_MAX = 16_777_216;

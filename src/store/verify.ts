@@ -8,15 +8,15 @@ import type { Block, Saved } from './journal/block.ts';
 import { Journal } from './journal/journal.ts';
 import { holderOf } from './lock/lock-holder.ts';
 import { StoreLock } from './lock/store-lock.ts';
-import { verifyLog } from './log/verify-log.ts';
 import { requireStoreFile } from './nested-store.ts';
 import { findStore, type ReadProgress } from './open.ts';
 import { Database, prepareToRead } from './sqlite/database.ts';
 import { requireDrivers } from './sqlite/driver.ts';
 import { type IdentityRow, readIdentity } from './sqlite/identity.ts';
 import { readPeers } from './sqlite/peers.ts';
+import { verifyLog } from './wal/verify-log.ts';
 
-export { describeMissingLog } from './log/missing-log.ts';
+export { describeMissingLog } from './wal/missing-log.ts';
 
 /** The memory for blocks that later states refer to. */
 const CACHE_BYTES_MAX = 67_108_864;

@@ -1,7 +1,7 @@
 import type { SteleError } from '../common/contract/errors.ts';
 import { saveFailure } from './failures.ts';
-import type { FileGuard } from './log/file-guard.ts';
 import type { Scrubber } from './sqlite/scrubber.ts';
+import type { FileGuard } from './wal/file-guard.ts';
 
 /**
  * Runs the writes to a store in the order in which they were requested, until one fails. The first failure is final:

@@ -2,7 +2,7 @@ import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { summaryOf } from '../../src/admin/backup/backup-file.ts';
+import { summaryOf } from '../../src/cli/admin/backup/backup-file.ts';
 import { parseServers } from '../../src/cli/connect/servers.ts';
 import { temporaryDirectory } from '../support/host.ts';
 import { run } from './support.ts';

@@ -1,8 +1,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { parseLine } from '../../src/admin/export/parse-line.ts';
-import { formatRule, rulesToWrite } from '../../src/admin/export/rule-lines.ts';
+import { parseLine } from '../../src/cli/admin/export/parse-line.ts';
+import { formatRule, rulesToWrite } from '../../src/cli/admin/export/rule-lines.ts';
 import { createRegisters } from '../../src/client/index.ts';
 import { type Retirement, Retirements } from '../../src/common/contract/retirement.ts';
 import { startCluster } from '../support/cluster.ts';

@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { askCluster } from '../../src/admin/cluster/present.ts';
-import { problemWithReleases } from '../../src/admin/cluster/releases.ts';
+import { askCluster } from '../../src/cli/admin/cluster/present.ts';
+import { problemWithReleases } from '../../src/cli/admin/cluster/releases.ts';
 import { subjectsOf } from '../../src/common/contract/subjects.ts';
 import { createRegisters } from '../../src/index.ts';
 import { NO_EPOCH } from '../../src/protocol/epochs.ts';

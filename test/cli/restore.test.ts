@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { writeBackup } from '../../src/admin/backup/backup-file.ts';
+import { writeBackup } from '../../src/cli/admin/backup/backup-file.ts';
 import type { Pulled } from '../../src/common/formats/journal.ts';
 import { temporaryDirectory } from '../support/host.ts';
 import { run } from './support.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { takeRules } from '../../src/admin/journal/entries.ts';
+import { takeRules } from '../../src/cli/admin/journal/entries.ts';
 import { tableOf } from '../../src/cli/commands/status.ts';
 import { describeOverview, overviewOf } from '../../src/cli/retirement/overview.ts';
 import { listRules, withEarlierMoves } from '../../src/cli/retirement/rule-list.ts';

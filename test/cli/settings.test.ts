@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from 'commander';
 import { connect } from 'nats';
 import { expect, test } from 'vitest';
-import { gatherStatus } from '../../src/admin/cluster/gather.ts';
+import { gatherStatus } from '../../src/cli/admin/cluster/gather.ts';
 import { settingsIn } from '../../src/cli/commands/node.ts';
 import { initStore } from '../../src/store/init.ts';
 import { natsServer, temporaryDirectory, until } from '../support/host.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { answersOf } from '../../src/admin/cluster/answers.ts';
-import { gatherStatus } from '../../src/admin/cluster/gather.ts';
+import { answersOf } from '../../src/cli/admin/cluster/answers.ts';
+import { gatherStatus } from '../../src/cli/admin/cluster/gather.ts';
 import { tableOf } from '../../src/cli/commands/status.ts';
 import { explained } from '../../src/cli/failure.ts';
 import { reportOf } from '../../src/cli/status/report.ts';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { makeLearner } from '../../src/admin/change/learner.ts';
-import { gatherStatus } from '../../src/admin/cluster/gather.ts';
+import { makeLearner } from '../../src/cli/admin/change/learner.ts';
+import { gatherStatus } from '../../src/cli/admin/cluster/gather.ts';
 import { parseAccess } from '../../src/cli/connect/access.ts';
 import { connectMember } from '../../src/cli/connect/connection.ts';
 import { createRegisters } from '../../src/index.ts';

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
 import { initStore } from '../../src/node/index.ts';
 import { openForUpkeep } from '../../src/store/open.ts';
-import { damageText } from '../admin/salvage/damage.ts';
+import { damageText } from '../cli/admin/salvage/damage.ts';
 import { start } from '../cli/support.ts';
 import { acceptingLoss, commandsBelow } from '../docs/commands.ts';
 import { readPage } from '../docs/page.ts';

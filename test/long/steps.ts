@@ -51,7 +51,7 @@ const LIBRARY_TESTS =
 const APART = {
   simulation: 'test/faults/simulation/**',
   torture: 'test/faults/torture/**',
-  salvage: 'test/admin/salvage/seeds.test.ts',
+  salvage: 'test/cli/admin/salvage/seeds.test.ts',
   programs: 'test/compatibility/programs/known.test.ts',
   // It gives a member a fifth of the time on a processor. Beside other tests, that member would get far less.
   slowHome: 'test/system/slow-home.test.ts',

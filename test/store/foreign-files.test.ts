@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { writeWhole } from '../../src/admin/files/whole-file.ts';
+import { writeWhole } from '../../src/cli/admin/files/whole-file.ts';
 import { initStore } from '../../src/store/init.ts';
 import { type NewStore, restoreStores } from '../../src/store/restore.ts';
 import { codeOf } from './code-of.ts';

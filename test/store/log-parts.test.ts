@@ -1,10 +1,10 @@
 import { cp, readFile, symlink, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { holdsCommit } from '../../src/store/log/log-frames.ts';
-import { beginFreshLog, verifyLog } from '../../src/store/log/verify-log.ts';
 import { openStore } from '../../src/store/open.ts';
 import { Database } from '../../src/store/sqlite/database.ts';
+import { holdsCommit } from '../../src/store/wal/log-frames.ts';
+import { beginFreshLog, verifyLog } from '../../src/store/wal/verify-log.ts';
 import { codeOf } from './code-of.ts';
 import { accepted, change, fileOf, freshDirectory, freshStore, killedCopyOf, newDatabase, withStore } from './world.ts';
 

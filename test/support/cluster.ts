@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { connect, type NatsConnection } from 'nats';
-import { gatherStatus } from '../../src/admin/cluster/gather.ts';
+import { gatherStatus } from '../../src/cli/admin/cluster/gather.ts';
 import type { MemberStatus } from '../../src/common/contract/status.ts';
 import { initStore } from '../../src/store/init.ts';
 import { MAIN } from './command.ts';

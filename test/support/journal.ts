@@ -1,6 +1,6 @@
 import type { NatsConnection } from 'nats';
 import { expect } from 'vitest';
-import { memberSource } from '../../src/admin/journal/pull.ts';
+import { memberSource } from '../../src/cli/admin/journal/pull.ts';
 import { type Subjects, subjectsOf } from '../../src/common/contract/subjects.ts';
 import { JOURNAL_START, type Pulled } from '../../src/common/formats/journal.ts';
 import { JournalFollower } from '../../src/node/follow/follower.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { expect, vi } from 'vitest';
-import { gatherStatus } from '../../src/admin/cluster/gather.ts';
+import { gatherStatus } from '../../src/cli/admin/cluster/gather.ts';
 import { exitOf, type MemberProcess, startMember } from './cluster.ts';
 import { MAIN } from './command.ts';
 import { REGIONS, type Region } from './gateways.ts';

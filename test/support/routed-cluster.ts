@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { expect } from 'vitest';
-import { gatherStatus } from '../../src/admin/cluster/gather.ts';
+import { gatherStatus } from '../../src/cli/admin/cluster/gather.ts';
 import { initStore } from '../../src/store/init.ts';
 import { type MemberProcess, startMember } from './cluster.ts';
 import { MAIN } from './command.ts';

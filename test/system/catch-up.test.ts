@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { gatherStatus } from '../../src/admin/cluster/gather.ts';
+import { gatherStatus } from '../../src/cli/admin/cluster/gather.ts';
 import { reportOf } from '../../src/cli/status/report.ts';
 import { createRegisters } from '../../src/client/index.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { changeMembers } from '../../src/admin/change/change.ts';
-import type { ChangeKind } from '../../src/admin/change/checks.ts';
+import { changeMembers } from '../../src/cli/admin/change/change.ts';
+import type { ChangeKind } from '../../src/cli/admin/change/checks.ts';
 import { decodePull } from '../../src/common/formats/journal.ts';
 import { createRegisters } from '../../src/index.ts';
 import { run } from '../cli/support.ts';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { changeMembers } from '../../src/admin/change/change.ts';
-import type { ChangeKind } from '../../src/admin/change/checks.ts';
+import { changeMembers } from '../../src/cli/admin/change/change.ts';
+import type { ChangeKind } from '../../src/cli/admin/change/checks.ts';
 import { createRegisters } from '../../src/index.ts';
 import { createNode, initStore, type SteleNode } from '../../src/node/index.ts';
 import { SqliteStore } from '../../src/store/sqlite-store.ts';

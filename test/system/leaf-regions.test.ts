@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { gatherStatus } from '../../src/admin/cluster/gather.ts';
+import { gatherStatus } from '../../src/cli/admin/cluster/gather.ts';
 import { reportOf } from '../../src/cli/status/report.ts';
 import { DUPLICATES_WARNING, isTooOldForRegions } from '../../src/common/contract/routing.ts';
 import { createNode, initStore, type MemberEvent } from '../../src/node/index.ts';

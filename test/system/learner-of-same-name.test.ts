@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { RequestStrategy } from 'nats';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { gatherStatus } from '../../src/admin/cluster/gather.ts';
+import { gatherStatus } from '../../src/cli/admin/cluster/gather.ts';
 import { createRegisters } from '../../src/client/index.ts';
 import { subjectsOf } from '../../src/common/contract/subjects.ts';
 import { encodePulled, JOURNAL_START, type Pulled } from '../../src/common/formats/journal.ts';

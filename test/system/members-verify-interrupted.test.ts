@@ -1,6 +1,6 @@
 import type { NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { verifyMembers } from '../../src/admin/verify/verify.ts';
+import { verifyMembers } from '../../src/cli/admin/verify/verify.ts';
 import { DIGEST_HEADER } from '../../src/common/formats/page-digest.ts';
 import { createRegisters } from '../../src/index.ts';
 import { run } from '../cli/support.ts';

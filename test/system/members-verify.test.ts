@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { cp, rm } from 'node:fs/promises';
 import { expect, test } from 'vitest';
-import type { Listed, Verified } from '../../src/admin/verify/verify.ts';
+import type { Listed, Verified } from '../../src/cli/admin/verify/verify.ts';
 import { createRegisters } from '../../src/index.ts';
 import { encodeEntry } from '../../src/protocol/retirement-log.ts';
 import { run } from '../cli/support.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { gatherStatus } from '../../src/admin/cluster/gather.ts';
+import { gatherStatus } from '../../src/cli/admin/cluster/gather.ts';
 import { type Cluster, exitOf, startCluster } from '../support/cluster.ts';
 import { rawRead, rawWrite, settleRead, settleWrite } from '../support/raw.ts';
 

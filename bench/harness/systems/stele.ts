@@ -4,7 +4,7 @@ import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { NatsConnection } from 'nats';
-import { gatherStatus } from '../../../src/admin/cluster/gather.ts';
+import { gatherStatus } from '../../../src/cli/admin/cluster/gather.ts';
 import { DEFAULT_PREFIX } from '../../../src/common/contract/subjects.ts';
 import { hostOf } from '../hosts.ts';
 import { endedOf, startServer } from '../servers.ts';

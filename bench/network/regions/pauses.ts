@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'nats';
-import { gatherStatus } from '../../../src/admin/cluster/gather.ts';
+import { gatherStatus } from '../../../src/cli/admin/cluster/gather.ts';
 import { type Figure, LIBRARY_TRIES } from '../../harness/client.ts';
 import { freshPrefix } from '../../harness/prepare.ts';
 import { type Site, until } from '../../harness/site.ts';

@@ -45,9 +45,9 @@ export function addBackupCommand(program: Command): void {
 
 async function backup(file: string, flags: BackupFlags): Promise<number> {
   const { withConnection } = await import('../connect/connection.ts');
-  const { memberSource } = await import('../../admin/journal/pull.ts');
-  const { backupPages } = await import('../../admin/backup/backup-pages.ts');
-  const { writeBackup } = await import('../../admin/backup/backup-file.ts');
+  const { memberSource } = await import('../admin/journal/pull.ts');
+  const { backupPages } = await import('../admin/backup/backup-pages.ts');
+  const { writeBackup } = await import('../admin/backup/backup-file.ts');
   return await withConnection(flags, async (connection) => {
     const pages = backupPages(memberSource(connection, subjectsOf(flags.prefix), { member: flags.member, epoch: 0 }));
     const progress = new Progress();

@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
 import type { NatsConnection } from 'nats';
-import { answersOf } from '../../admin/cluster/answers.ts';
-import { problemWithReleases } from '../../admin/cluster/releases.ts';
 import type { Registers } from '../../client/index.ts';
 import { BadInputError, UnavailableError } from '../../common/contract/errors.ts';
 import { problemWithPattern } from '../../common/contract/patterns.ts';
 import type { ServiceStatus } from '../../common/contract/status.ts';
+import { answersOf } from '../admin/cluster/answers.ts';
+import { problemWithReleases } from '../admin/cluster/releases.ts';
 import { action, EXIT } from '../failure.ts';
 import { interruptible } from '../interruption.ts';
 import {
@@ -73,8 +73,8 @@ export function addExportCommand(program: Command): void {
 
 async function exportRegisters(pattern: string, flags: ExportFlags): Promise<number> {
   const { withRegisters } = await import('../connect/connection.ts');
-  const { copyDecided } = await import('../../admin/export/export.ts');
-  const { Selection } = await import('../../admin/export/selection.ts');
+  const { copyDecided } = await import('../admin/export/export.ts');
+  const { Selection } = await import('../admin/export/selection.ts');
   const { openOutput } = await import('../export-output.ts');
   const output = await openOutput(flags.to);
   onReaderGone(() => process.exit(EXIT.unavailable));
@@ -118,7 +118,7 @@ async function exportRegisters(pattern: string, flags: ExportFlags): Promise<num
  * @throws BadInputError if NATS distributes the prefix over groups. Nobody knows whether all of them are up.
  */
 async function statusesOf(connection: NatsConnection, flags: ExportFlags): Promise<readonly ServiceStatus[]> {
-  const { askForStatus } = await import('../../admin/cluster/gather.ts');
+  const { askForStatus } = await import('../admin/cluster/gather.ts');
   const gathered = await askForStatus(connection, flags);
   const answers = gathered.filter(({ prefix }) => prefix === flags.prefix);
   const { groupsBehind } = await import('../status/groups.ts');

@@ -1,7 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Command } from 'commander';
-import type { ImportedRules } from '../../admin/export/imported-rules.ts';
-import type { ExportedRegister, Line, LongLine } from '../../admin/export/parse-line.ts';
 import { parseExactly } from '../../client/exact-json.ts';
 import type { Registers } from '../../client/index.ts';
 import { eachOf } from '../../client/many/each.ts';
@@ -9,6 +7,8 @@ import { BadInputError, RetiredError, UnavailableError } from '../../common/cont
 import type { Retirement } from '../../common/contract/retirement.ts';
 import { subjectsOf } from '../../common/contract/subjects.ts';
 import { payloadBytesMaxOf } from '../../common/nats-libraries/sending.ts';
+import type { ImportedRules } from '../admin/export/imported-rules.ts';
+import type { ExportedRegister, Line, LongLine } from '../admin/export/parse-line.ts';
 import { action, EXIT, exitCodeOf, sentenceOf } from '../failure.ts';
 import { interruptible } from '../interruption.ts';
 import { addServiceFlags, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
@@ -78,9 +78,9 @@ const THE_FIRST = 'The lines before it were imported.';
 
 async function importRegisters(file: string, flags: ImportFlags): Promise<number> {
   const { withRegisters } = await import('../connect/connection.ts');
-  const { isReadOnce, readImport, USUAL_PAYLOAD_BYTES } = await import('../../admin/export/lines.ts');
-  const { isRule } = await import('../../admin/export/parse-line.ts');
-  const { ImportedRules } = await import('../../admin/export/imported-rules.ts');
+  const { isReadOnce, readImport, USUAL_PAYLOAD_BYTES } = await import('../admin/export/lines.ts');
+  const { isRule } = await import('../admin/export/parse-line.ts');
+  const { ImportedRules } = await import('../admin/export/imported-rules.ts');
   const isPipe = await isReadOnce(file);
   let payloadBytes = USUAL_PAYLOAD_BYTES;
   const linesOfFile = () => (isPipe ? [] : readImport(file, NOTHING, payloadBytes));
@@ -137,7 +137,7 @@ async function importRegisters(file: string, flags: ImportFlags): Promise<number
 
 /** Reads a file to its end, so that an invalid line is found before anything is written. */
 async function check(lines: AsyncIterable<Line | LongLine> | readonly Line[]) {
-  const { isRule } = await import('../../admin/export/parse-line.ts');
+  const { isRule } = await import('../admin/export/parse-line.ts');
   const found = { registers: 0, rules: [] as Retirement[], hasLongLines: false };
   for await (const line of lines) {
     if (isRule(line)) found.rules.push(line);

@@ -78,7 +78,7 @@ async function init(flags: InitFlags): Promise<number> {
 async function initLearner(flags: InitFlags): Promise<number> {
   const { id, data, json } = flags;
   const { withConnection } = await import('../connect/connection.ts');
-  const { makeLearner } = await import('../../admin/change/learner.ts');
+  const { makeLearner } = await import('../admin/change/learner.ts');
   return await withConnection(flags, async (connection) => {
     const { cluster, storeId } = await makeLearner(connection, flags, { member: id, dataDir: data });
     const made = `Made the store of the learner ${id} (cluster ${cluster}) in ${data}. Run it with: stele node --data ${data}`;

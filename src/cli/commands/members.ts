@@ -1,10 +1,10 @@
 import { basename, resolve } from 'node:path';
 import type { Command } from 'commander';
-import type { ChangeKind } from '../../admin/change/checks.ts';
-import type { Assessment, NewCluster, RewriteOptions } from '../../admin/recovery/rewrite.ts';
-import type { SalvageAssessment } from '../../admin/recovery/salvage.ts';
 import { problemWithMemberId } from '../../common/contract/names.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
+import type { ChangeKind } from '../admin/change/checks.ts';
+import type { Assessment, NewCluster, RewriteOptions } from '../admin/recovery/rewrite.ts';
+import type { SalvageAssessment } from '../admin/recovery/salvage.ts';
 import { action, EXIT } from '../failure.ts';
 import { orNothing } from '../interruption.ts';
 import { warnOfTwo } from '../members/member-notes.ts';
@@ -163,7 +163,7 @@ export function addMembersCommand(program: Command): void {
 async function listMembers(flags: ServiceFlags): Promise<number> {
   const { withConnection } = await import('../connect/connection.ts');
   const { describe } = await import('../members/present-report.ts');
-  const { lookAt } = await import('../../admin/cluster/present.ts');
+  const { lookAt } = await import('../admin/cluster/present.ts');
   return await withConnection(flags, async (connection) => {
     const present = await lookAt(connection, flags);
     await printLine(flags.json ? JSON.stringify(present) : describe(present));
@@ -175,7 +175,7 @@ async function listMembers(flags: ServiceFlags): Promise<number> {
 
 async function runVerify(flags: MembersFlags): Promise<number> {
   const { withConnection } = await import('../connect/connection.ts');
-  const { verifyMembers } = await import('../../admin/verify/verify.ts');
+  const { verifyMembers } = await import('../admin/verify/verify.ts');
   const { describeVerified } = await import('../members/verify-report.ts');
   return await withConnection(flags, async (connection) => {
     const progress = new Progress();
@@ -188,8 +188,8 @@ async function runVerify(flags: MembersFlags): Promise<number> {
 
 async function runChange(change: ChangeKind, id: string, flags: MembersFlags): Promise<number> {
   const { withConnection } = await import('../connect/connection.ts');
-  const { changeMembers } = await import('../../admin/change/change.ts');
-  const { removeStore } = await import('../../admin/change/forget.ts');
+  const { changeMembers } = await import('../admin/change/change.ts');
+  const { removeStore } = await import('../admin/change/forget.ts');
   const { describe } = await import('../members/present-report.ts');
   return await withConnection(flags, async (connection) => {
     let told = '';
@@ -275,8 +275,8 @@ function addRewriteCommand(members: Command): void {
 async function rewrite({ json, salvage, ...flags }: RewriteFlags): Promise<number> {
   const { describeRewrite } = await import('../members/loss-report.ts');
   const { describeSalvage } = await import('../members/salvage-report.ts');
-  const { rewriteMembers } = await import('../../admin/recovery/rewrite.ts');
-  const { salvageMembers } = await import('../../admin/recovery/salvage.ts');
+  const { rewriteMembers } = await import('../admin/recovery/rewrite.ts');
+  const { salvageMembers } = await import('../admin/recovery/salvage.ts');
   const progress = new Progress();
   const onProgress = (registers: number, share: number, step: string) => progress.showStep(step, registers, share);
   const warn = (line: string) => {

@@ -48,7 +48,7 @@ async function page(flags: PageFlags): Promise<number> {
   const { signal, requested, request } = listenForShutdown();
   onReaderGone(() => request(END_OF_OUTPUT));
   const { withConnection } = await import('../connect/connection.ts');
-  const { lookAt } = await import('../../admin/cluster/present.ts');
+  const { lookAt } = await import('../admin/cluster/present.ts');
   const { servePage } = await import('../page/server.ts');
   return await withConnection(flags, async (connection) => {
     const { prefix, inboxPrefix } = flags;

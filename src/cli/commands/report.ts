@@ -38,7 +38,7 @@ export function addReportCommand(program: Command): void {
 }
 
 async function report(file: string, flags: ReportFlags): Promise<number> {
-  const { writeWhole } = await import('../../admin/files/whole-file.ts');
+  const { writeWhole } = await import('../admin/files/whole-file.ts');
   const { collect } = await import('../report/collect.ts');
   const missing = new Set<Part>();
   const collected = await collect(flags, (part, why) => {

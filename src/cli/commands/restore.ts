@@ -66,7 +66,7 @@ export function addRestoreCommand(program: Command): void {
 
 async function restore(files: readonly string[], flags: RestoreFlags): Promise<number> {
   const { id, members, data, json } = flags;
-  const { restoreMember } = await import('../../admin/recovery/restore.ts');
+  const { restoreMember } = await import('../admin/recovery/restore.ts');
   const progress = new Progress();
   const { cluster, registers, coveredMs } = await restoreMember(files, {
     store: { dataDir: data, member: id, members, cluster: flags.cluster },

@@ -1,13 +1,13 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import type { NatsConnection } from 'nats';
-import { requireSupported } from '../../admin/cluster/releases.ts';
-import { NOT_ERASABLE } from '../../admin/stream/erasure-verdict.ts';
 import type { RegisterClient, RetireOptions, RetireOutcome, RetirePreview } from '../../client/index.ts';
 import { BadInputError, RefusedError, UnavailableError } from '../../common/contract/errors.ts';
 import { describeLag, showTime } from '../../common/contract/mark-words.ts';
 import { asSender, parseRetirement, problemWithRetiredName } from '../../common/contract/retirement.ts';
 import { subjectsOf } from '../../common/contract/subjects.ts';
 import type { Retirement } from '../../protocol/retirement.ts';
+import { requireSupported } from '../admin/cluster/releases.ts';
+import { NOT_ERASABLE } from '../admin/stream/erasure-verdict.ts';
 import { action, EXIT } from '../failure.ts';
 import { addServiceFlags, checkedName, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
 import { printLine, say } from '../output.ts';
@@ -89,7 +89,7 @@ async function retire(name: string, flags: RetireFlags): Promise<number> {
   const rule = checkedRule(name, mark);
   const { withRegisters } = await import('../connect/connection.ts');
   const { isGroup } = await import('../status/groups.ts');
-  const { isNotErasable } = await import('../../admin/stream/erasure.ts');
+  const { isNotErasable } = await import('../admin/stream/erasure.ts');
   return await withRegisters(flags, async (registers, connection) => {
     if (await isGroup(connection, prefix)) {
       throw new BadInputError(
@@ -112,7 +112,7 @@ async function retire(name: string, flags: RetireFlags): Promise<number> {
 /** Refuses members of an unsupported release, unless the request retires nothing. */
 async function checkReleases(connection: NatsConnection, rule: Retirement, flags: RetireFlags): Promise<void> {
   if (flags.dryRun || stopsMark(rule)) return;
-  const { askIfPossible } = await import('../../admin/cluster/present.ts');
+  const { askIfPossible } = await import('../admin/cluster/present.ts');
   requireSupported(await askIfPossible(connection, flags), 'Nothing was retired.');
 }
 

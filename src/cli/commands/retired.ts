@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
 import type { NatsConnection } from 'nats';
-import { answersOf } from '../../admin/cluster/answers.ts';
-import { requireSupported } from '../../admin/cluster/releases.ts';
 import { BadInputError } from '../../common/contract/errors.ts';
 import { problemWithRetiredName, Retirements } from '../../common/contract/retirement.ts';
 import type { ServiceStatus } from '../../common/contract/status.ts';
 import { subjectsOf } from '../../common/contract/subjects.ts';
+import { answersOf } from '../admin/cluster/answers.ts';
+import { requireSupported } from '../admin/cluster/releases.ts';
 import { action, EXIT } from '../failure.ts';
 import { addServiceFlags, checked, type ServiceFlags, statusTimeoutOption } from '../options.ts';
 import { printLine, say } from '../output.ts';
@@ -58,10 +58,10 @@ export function addRetiredCommand(program: Command): void {
 
 async function retired(name: string | undefined, flags: RetiredFlags): Promise<number> {
   const { withConnection } = await import('../connect/connection.ts');
-  const { memberSource } = await import('../../admin/journal/pull.ts');
-  const { takeRules } = await import('../../admin/journal/entries.ts');
+  const { memberSource } = await import('../admin/journal/pull.ts');
+  const { takeRules } = await import('../admin/journal/entries.ts');
   const { listRules, withEarlierMoves } = await import('../retirement/rule-list.ts');
-  const { streamProgressOf } = await import('../../admin/stream/erasure.ts');
+  const { streamProgressOf } = await import('../admin/stream/erasure.ts');
   return await withConnection(flags, async (connection) => {
     const before = await statusesOf(connection, flags);
     const entriesOf = ({ retirement }: ServiceStatus) => retirement?.entries ?? 0;
@@ -86,7 +86,7 @@ async function retired(name: string | undefined, flags: RetiredFlags): Promise<n
 /** @throws BadInputError if NATS distributes the prefix over groups, and as `answersOf` and `requireSupported`. */
 async function statusesOf(connection: NatsConnection, flags: RetiredFlags): Promise<readonly ServiceStatus[]> {
   const { prefix, inboxPrefix, timeout } = flags;
-  const { askForStatus } = await import('../../admin/cluster/gather.ts');
+  const { askForStatus } = await import('../admin/cluster/gather.ts');
   const { groupsBehind } = await import('../status/groups.ts');
   const answers = await askForStatus(connection, { inboxPrefix, prefixes: [prefix] }, timeout);
   const groups = answers.some((answer) => answer.prefix === prefix) ? [] : await groupsBehind(connection, flags);

@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command, Option } from 'commander';
 import type { NatsConnection } from 'nats';
-import { answersOf, silence } from '../../admin/cluster/answers.ts';
-import type { MemberAnswer } from '../../admin/cluster/gather.ts';
 import { UnavailableError } from '../../common/contract/errors.ts';
 import { counted } from '../../common/contract/mark-words.ts';
 import { problemWithPrefix } from '../../common/contract/names.ts';
 import { runbookOf } from '../../common/contract/runbook.ts';
 import { DEFAULT_PREFIX } from '../../common/contract/subjects.ts';
 import { majority } from '../../protocol/quorum.ts';
+import { answersOf, silence } from '../admin/cluster/answers.ts';
+import type { MemberAnswer } from '../admin/cluster/gather.ts';
 import { action, EXIT } from '../failure.ts';
 import { listenForShutdown } from '../interruption.ts';
 import { addServiceFlags, checked, type NatsFlags, statusTimeoutOption } from '../options.ts';
@@ -127,7 +127,7 @@ async function status(flags: StatusFlags): Promise<number> {
 
 async function showOnce(connection: NatsConnection, flags: StatusFlags): Promise<number> {
   const { prefix, cluster, timeout, json, inboxPrefix, expectDown } = flags;
-  const { askForStatus, silentOf } = await import('../../admin/cluster/gather.ts');
+  const { askForStatus, silentOf } = await import('../admin/cluster/gather.ts');
   const answers = await askForStatus(connection, { inboxPrefix, prefixes: prefix }, timeout);
   // Without any answer, NATS has said that nobody listens.
   if (expectDown && answers.length === 0) return await showNobody(flags);

@@ -53,8 +53,8 @@ async function verifiedStore(path: string) {
 }
 
 async function verifiedBackup(path: string) {
-  const { summaryOf } = await import('../../admin/backup/backup-file.ts');
-  const { isOfStream } = await import('../../admin/backup/stream-pages.ts');
+  const { summaryOf } = await import('../admin/backup/backup-file.ts');
+  const { isOfStream } = await import('../admin/backup/stream-pages.ts');
   const summary = await summaryOf(path);
   const contents = isOfStream(summary) ? 'decisions of the stream' : `states of registers ${placeOf(summary)}`;
   return { ...summary, what: `a backup with ${summary.states} ${contents}` };

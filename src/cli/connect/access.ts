@@ -11,8 +11,8 @@ import {
   tokenAuthenticator,
   usernamePasswordAuthenticator,
 } from 'nats';
-import { systemReason } from '../../admin/files/system-reason.ts';
 import { BadInputError } from '../../common/contract/errors.ts';
+import { systemReason } from '../admin/files/system-reason.ts';
 import type { NatsFlags } from '../options.ts';
 import { NotReadyError } from '../patience.ts';
 import { isSameLogin, type Login, parseServers, type Server } from './servers.ts';

@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { connect as connectTcp } from 'node:net';
 import { type Authenticator, type ConnectionOptions, connect, type NatsConnection } from 'nats';
-import { systemReason } from '../../admin/files/system-reason.ts';
 import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
 import { Pulse } from '../../common/nats-libraries/pulse.ts';
+import { systemReason } from '../admin/files/system-reason.ts';
 import { strayAround } from '../environment.ts';
 import { type Access, expiredOn, type Tls } from './access.ts';
 import { addressOf, type Server, showServers } from './servers.ts';

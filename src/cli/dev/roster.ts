@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
-import { makeLearner } from '../../admin/change/learner.ts';
-import { lookAt, type Present } from '../../admin/cluster/present.ts';
 import { BadInputError, UnavailableError } from '../../common/contract/errors.ts';
 import { DEFAULT_PREFIX } from '../../common/contract/subjects.ts';
 import type { Action, MemberStage } from '../../common/formats/recording.ts';
 import { majority } from '../../protocol/quorum.ts';
+import { makeLearner } from '../admin/change/learner.ts';
+import { lookAt, type Present } from '../admin/cluster/present.ts';
 import { connectClient } from '../connect/connection.ts';
 import { sentenceOf } from '../failure.ts';
 import { say } from '../output.ts';

@@ -1,9 +1,9 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { byteLines } from '../../admin/files/byte-lines.ts';
 import { BadInputError } from '../../common/contract/errors.ts';
 import { after } from '../../common/timing/timers.ts';
+import { byteLines } from '../admin/files/byte-lines.ts';
 import { EXIT } from '../failure.ts';
 import { say } from '../output.ts';
 

@@ -1,5 +1,5 @@
-import type { Loss } from '../../admin/recovery/loss.ts';
-import type { Assessment } from '../../admin/recovery/rewrite.ts';
+import type { Loss } from '../admin/recovery/loss.ts';
+import type { Assessment } from '../admin/recovery/rewrite.ts';
 
 /** Describes what a plain rewrite may lack, for the operator. */
 export function describeRewrite({ loss, missingLogs }: Assessment): string {

@@ -1,4 +1,4 @@
-import { hasSilentDisk, type Present } from '../../admin/cluster/present.ts';
+import { hasSilentDisk, type Present } from '../admin/cluster/present.ts';
 import { columnsOf } from '../status/table.ts';
 
 /** Formats the voters and learners for people. */

@@ -1,5 +1,5 @@
-import type { Damage, SalvageAssessment } from '../../admin/recovery/salvage.ts';
-import type { Doubt, Superseded } from '../../admin/recovery/salvage-verdict.ts';
+import type { Damage, SalvageAssessment } from '../admin/recovery/salvage.ts';
+import type { Doubt, Superseded } from '../admin/recovery/salvage-verdict.ts';
 import { describeLoss, describeMissingLogs } from './loss-report.ts';
 
 /** The most names or entries that are printed. `--json` has all. */

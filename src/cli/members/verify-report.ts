@@ -1,7 +1,7 @@
-import type { ShownRegister } from '../../admin/verify/comparison.ts';
-import type { Count } from '../../admin/verify/tally.ts';
-import type { Listed, Verified } from '../../admin/verify/verify.ts';
 import { runbookOf } from '../../common/contract/runbook.ts';
+import type { ShownRegister } from '../admin/verify/comparison.ts';
+import type { Count } from '../admin/verify/tally.ts';
+import type { Listed, Verified } from '../admin/verify/verify.ts';
 import { columnsOf } from '../status/table.ts';
 
 /** The most registers that are printed for each kind of vote. */

@@ -1,10 +1,10 @@
 import { arch, availableParallelism, freemem, release, totalmem, type } from 'node:os';
 import type { NatsConnection } from 'nats';
-import { answersOf } from '../../admin/cluster/answers.ts';
-import { askForStatus } from '../../admin/cluster/gather.ts';
 import { SteleError } from '../../common/contract/errors.ts';
 import { VERSION } from '../../common/version.ts';
 import { factsOf } from '../../store/verify.ts';
+import { answersOf } from '../admin/cluster/answers.ts';
+import { askForStatus } from '../admin/cluster/gather.ts';
 import { connectClient } from '../connect/connection.ts';
 import { explained, sentenceOf } from '../failure.ts';
 import type { ServiceFlags } from '../options.ts';

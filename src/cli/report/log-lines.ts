@@ -1,11 +1,11 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import * as z from 'zod';
-import { byteLines } from '../../admin/files/byte-lines.ts';
 import { BadInputError } from '../../common/contract/errors.ts';
 import { jsonIn } from '../../common/contract/json-bytes.ts';
 import { problemWithMemberId } from '../../common/contract/names.ts';
 import { RUNBOOK, runbookOf, type Topic } from '../../common/contract/runbook.ts';
+import { byteLines } from '../admin/files/byte-lines.ts';
 import { knownPhrasesOf } from './phrases.ts';
 
 const LINES_MAX = 1_000;

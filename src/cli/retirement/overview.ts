@@ -1,11 +1,11 @@
-import { absentIn, removalOf } from '../../admin/cluster/absent.ts';
-import { isObserver } from '../../admin/cluster/answers.ts';
-import { erasureVerdict, type StoreState, type StreamProgress } from '../../admin/stream/erasure-verdict.ts';
 import { counted, showKeep, showTime } from '../../common/contract/mark-words.ts';
 import { runbookOf } from '../../common/contract/runbook.ts';
 import type { AbsentStore, RetirementStatus, ServiceStatus } from '../../common/contract/status.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
+import { absentIn, removalOf } from '../admin/cluster/absent.ts';
+import { isObserver } from '../admin/cluster/answers.ts';
+import { erasureVerdict, type StoreState, type StreamProgress } from '../admin/stream/erasure-verdict.ts';
 import { reportOf } from '../status/report.ts';
 import { columnsOf, showDuration } from '../status/table.ts';
 import type { ListedRule, RuleList } from './rule-list.ts';

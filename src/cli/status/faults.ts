@@ -1,7 +1,7 @@
-import { distinct } from '../../admin/cluster/answers.ts';
 import { runbookOf } from '../../common/contract/runbook.ts';
 import type { ServiceStatus } from '../../common/contract/status.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
+import { distinct } from '../admin/cluster/answers.ts';
 
 /**
  * Returns the members that have a quorum: they and the members that they exchange messages with are a majority. Both

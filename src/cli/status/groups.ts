@@ -1,8 +1,8 @@
 import type { NatsConnection } from 'nats';
-import { STATUS_PATIENCE_MS } from '../../admin/cluster/answers.ts';
-import { askForStatus } from '../../admin/cluster/gather.ts';
 import { subjectsOf } from '../../common/contract/subjects.ts';
 import { ask } from '../../common/nats-libraries/guarded-callbacks.ts';
+import { STATUS_PATIENCE_MS } from '../admin/cluster/answers.ts';
+import { askForStatus } from '../admin/cluster/gather.ts';
 import type { ServiceFlags } from '../options.ts';
 
 /*

@@ -1,9 +1,9 @@
 import type { NatsConnection } from 'nats';
-import { STATUS_PATIENCE_MS } from '../../admin/cluster/answers.ts';
 import { UnavailableError } from '../../common/contract/errors.ts';
 import { subjectsOf } from '../../common/contract/subjects.ts';
 import { ask } from '../../common/nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
+import { STATUS_PATIENCE_MS } from '../admin/cluster/answers.ts';
 import type { ClusterReport } from './report.ts';
 
 /**

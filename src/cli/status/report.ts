@@ -1,10 +1,10 @@
-import { clashAmong, distinct, isObserver, isServingMember } from '../../admin/cluster/answers.ts';
-import { problemWithReleases } from '../../admin/cluster/releases.ts';
 import { DISK_SILENT_MS, type ServiceStatus } from '../../common/contract/status.ts';
 import type { MemberState } from '../../common/events.ts';
 import { formatBallot, higherBallot, type MemberId, parseBallot } from '../../protocol/ballot.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 import { majority } from '../../protocol/quorum.ts';
+import { clashAmong, distinct, isObserver, isServingMember } from '../admin/cluster/answers.ts';
+import { problemWithReleases } from '../admin/cluster/releases.ts';
 import { faultWarnings, withQuorum } from './faults.ts';
 import { areSpread, type RegionFields, regionFieldsOf, regionWarnings } from './regions.ts';
 import { showDuration } from './table.ts';

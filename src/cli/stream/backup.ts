@@ -1,7 +1,7 @@
 import type { StoredMsg } from 'nats';
-import { raiseDoubts } from '../../admin/recovery/doubts.ts';
 import type { Pulled } from '../../common/formats/journal.ts';
 import { payloadBytesMaxOf } from '../../common/nats-libraries/sending.ts';
+import { raiseDoubts } from '../admin/recovery/doubts.ts';
 import { orNothing } from '../interruption.ts';
 import { say } from '../output.ts';
 import { refuseLoss } from '../possible-loss.ts';
@@ -19,8 +19,8 @@ const IN_FLIGHT_BYTES_MAX = 33_554_432;
  * @throws BadInputError if the stream has lost messages, and the operator has not accepted that.
  */
 export async function backup(context: StreamContext, file: string): Promise<CommandResult> {
-  const { writeBackup } = await import('../../admin/backup/backup-file.ts');
-  const { streamPages } = await import('../../admin/backup/stream-pages.ts');
+  const { writeBackup } = await import('../admin/backup/backup-file.ts');
+  const { streamPages } = await import('../admin/backup/stream-pages.ts');
   const { stream, subjects, connection } = context;
   const look = () => untilAnswered(() => requireStream(context));
   const oversight = {

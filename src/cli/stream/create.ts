@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { StreamConfig, StreamInfo } from 'nats';
-import { CREATE_AGAIN } from '../../admin/stream/advice.ts';
 import { decisionsStreamSettings } from '../../common/contract/decisions-stream.ts';
 import { BadInputError, NatsUnfitError, RefusedError } from '../../common/contract/errors.ts';
 import { JETSTREAM_CODES } from '../../common/contract/jetstream-codes.ts';
 import { isOlderServer } from '../../common/contract/server-version.ts';
+import { CREATE_AGAIN } from '../admin/stream/advice.ts';
 import { apiErrorOf, type CommandResult, findStream, requireStream, type StreamContext } from './context.ts';
 
 /** The number of replicas that survives the loss of any one NATS server. */
@@ -33,7 +33,7 @@ export async function create(context: StreamContext): Promise<CommandResult> {
   const existing = await findStream(manager, stream);
   if (existing === undefined) {
     const info = await addStream(context, wanted as unknown as StreamConfig).catch(refuse);
-    const { announceStream } = await import('../../admin/stream/erasure.ts');
+    const { announceStream } = await import('../admin/stream/erasure.ts');
     await announceStream(context.connection, subjects, context.inboxPrefix);
     return {
       data: { isNew: true, ...summaryOf(info) },

@@ -1,9 +1,9 @@
 import type { StreamInfo } from 'nats';
-import { answersOf, votersAmong } from '../../admin/cluster/answers.ts';
-import { compareJournals } from '../../admin/stream/compare.ts';
 import { counted } from '../../common/contract/mark-words.ts';
 import { type StreamInfo as Described, keepsAll } from '../../common/contract/stream-storage.ts';
 import { majority } from '../../protocol/quorum.ts';
+import { answersOf, votersAmong } from '../admin/cluster/answers.ts';
+import { compareJournals } from '../admin/stream/compare.ts';
 import { sentenceOf } from '../failure.ts';
 import type { StreamContext } from './context.ts';
 
@@ -78,7 +78,7 @@ export async function doubtsOnShortfall(
 
 /** Members that cannot be asked explain nothing. */
 async function askMembers({ connection, inboxPrefix, subjects }: StreamContext) {
-  const { askForStatus } = await import('../../admin/cluster/gather.ts');
+  const { askForStatus } = await import('../admin/cluster/gather.ts');
   const all = await askForStatus(connection, { inboxPrefix }).catch(() => []);
   const answers = all.filter(({ prefix }) => prefix === subjects.prefix);
   const { serving, size } = votersAmong(answers);

@@ -1,8 +1,8 @@
 import type { StoredMsg } from 'nats';
-import { requireSupported } from '../../admin/cluster/releases.ts';
-import { compareJournals, NAMES_SHOWN } from '../../admin/stream/compare.ts';
 import { BadInputError, RetiredError } from '../../common/contract/errors.ts';
 import { OP_ID_HEADER } from '../../common/contract/headers.ts';
+import { requireSupported } from '../admin/cluster/releases.ts';
+import { compareJournals, NAMES_SHOWN } from '../admin/stream/compare.ts';
 import { EXIT } from '../failure.ts';
 import { say } from '../output.ts';
 import { type CommandResult, requireStream, type StreamContext } from './context.ts';
@@ -45,7 +45,7 @@ export async function repair(context: StreamContext): Promise<CommandResult> {
 }
 
 async function supportedMembers({ connection, subjects: { prefix }, inboxPrefix }: StreamContext) {
-  const { askCluster } = await import('../../admin/cluster/present.ts');
+  const { askCluster } = await import('../admin/cluster/present.ts');
   const answers = await askCluster(connection, { prefix, inboxPrefix });
   requireSupported(answers, 'Nothing was compared.');
   return answers;

@@ -1,7 +1,7 @@
 import { runbookOf } from '../../common/contract/runbook.ts';
 import { DISK_SILENT_MS } from '../../common/contract/status.ts';
 import { every } from '../../common/timing/timers.ts';
-import { describeMissingLog } from '../../store/log/missing-log.ts';
+import { describeMissingLog } from '../../store/wal/missing-log.ts';
 import type { Wiring } from './wiring.ts';
 
 const LOOK_MS = 1_000;

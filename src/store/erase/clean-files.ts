@@ -1,6 +1,6 @@
 import { exists, indexFileOf, logOf, namesFileOf } from '../files.ts';
-import { holdsCommit } from '../log/log-frames.ts';
 import type { Database } from '../sqlite/database.ts';
+import { holdsCommit } from '../wal/log-frames.ts';
 import { RECORD, readRecord, sqlToWrite } from './records.ts';
 
 /*

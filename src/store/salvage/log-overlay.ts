@@ -1,4 +1,4 @@
-import { HEADER_BYTES, type LogHeader, readFrame, readHeader, type Sum } from '../log/log-frames.ts';
+import { HEADER_BYTES, type LogHeader, readFrame, readHeader, type Sum } from '../wal/log-frames.ts';
 import type { RawFile } from './raw-file.ts';
 
 /** SQLite adds 1 to the first salt whenever it reuses a log. A frame that is further behind than this is damaged. */

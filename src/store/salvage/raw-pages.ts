@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { logOf } from '../files.ts';
-import { FRAME_HEADER_BYTES, HEADER_BYTES } from '../log/log-frames.ts';
+import { FRAME_HEADER_BYTES, HEADER_BYTES } from '../wal/log-frames.ts';
 import { type Overlay, overlayOf } from './log-overlay.ts';
 import { pageBytesOf } from './page-size.ts';
 import { RawFile } from './raw-file.ts';

@@ -1,6 +1,6 @@
 import { StoreFailedError } from '../../common/contract/errors.ts';
 import { closingOnFailure, logOf } from '../files.ts';
-import { holdsCommit } from '../log/log-frames.ts';
+import { holdsCommit } from '../wal/log-frames.ts';
 import type { Connection, Parameter, Row, Statement } from './connection.ts';
 import { sqliteDriver } from './driver.ts';
 import { Turns } from './turns.ts';

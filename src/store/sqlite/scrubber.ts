@@ -1,7 +1,7 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { logOf, sync } from '../files.ts';
-import { FRAME_HEADER_BYTES, framesOf } from '../log/log-frames.ts';
-import { beginFreshLog, copyLog } from '../log/verify-log.ts';
+import { FRAME_HEADER_BYTES, framesOf } from '../wal/log-frames.ts';
+import { beginFreshLog, copyLog } from '../wal/verify-log.ts';
 import { type Database, ERASING_PRAGMAS, prepare } from './database.ts';
 import { remainsIn, ZEROS } from './remains.ts';
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { connect } from 'nats';
 import { afterEach, describe, expect, test } from 'vitest';
-import { summaryOf } from '../../../src/admin/backup/backup-file.ts';
+import { summaryOf } from '../../../src/cli/admin/backup/backup-file.ts';
 import { createRegisters, RetiredError } from '../../../src/index.ts';
 import { createNode } from '../../../src/node/index.ts';
 import { runIdempotent } from '../../../src/recipes/index.ts';

@@ -16,7 +16,7 @@ const CHECKED_AGAIN = 'The keeps would be checked again, with the same result.';
 const WITH_VALUES = 'The page would bring values that are not needed, and list the same registers.';
 
 export const HARMLESS: Reasons = {
-  'admin/change/checks.ts': {
+  'cli/admin/change/checks.ts': {
     mayChange: [
       [
         'A majority serves here, so only a removal can leave too few members up.',
@@ -26,10 +26,10 @@ export const HARMLESS: Reasons = {
     ],
     canChange: [['Any text that is no id of a member stands for a new store.', `'' ⟶ "Stryker was here!"`]],
   },
-  'admin/recovery/loss.ts': {
+  'cli/admin/recovery/loss.ts': {
     lossOf: [[UNMATCHED, ...Array<string>(4).fill('[] ⟶ ["Stryker was here"]')]],
   },
-  'admin/stream/erasure-verdict.ts': {
+  'cli/admin/stream/erasure-verdict.ts': {
     streamProgressIn: [
       [
         'Of two members that are equally far, either will do.',

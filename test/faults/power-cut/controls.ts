@@ -156,7 +156,7 @@ export const CONTROLS: readonly Control[] = [
   },
   {
     name: 'a backup whose name is not synced',
-    edits: [{ file: 'admin/files/whole-file.ts', from: 'await syncName(path);', to: '' }],
+    edits: [{ file: 'cli/admin/files/whole-file.ts', from: 'await syncName(path);', to: '' }],
     explore: cutCopies,
   },
   {
@@ -194,7 +194,7 @@ export const CONTROLS: readonly Control[] = [
   },
   {
     name: 'a start that does not wait for its log to be empty',
-    edits: [{ file: 'store/log/verify-log.ts', from: "await syncToDisk(logOf(file), 'file');", to: ';' }],
+    edits: [{ file: 'store/wal/verify-log.ts', from: "await syncToDisk(logOf(file), 'file');", to: ';' }],
     explore: tearHeaders,
   },
   {
@@ -204,7 +204,7 @@ export const CONTROLS: readonly Control[] = [
   },
   {
     name: 'a watermark that is raised for the first log only',
-    edits: [{ file: 'store/log/watermark.ts', from: ' && last === this.#salt', to: '' }],
+    edits: [{ file: 'store/wal/watermark.ts', from: ' && last === this.#salt', to: '' }],
     explore: (lab, _, ...others) => loseLog(lab, 8, ...others),
   },
   {
@@ -220,7 +220,7 @@ export const CONTROLS: readonly Control[] = [
   },
   {
     name: 'a torn header that is taken for damage',
-    edits: [{ file: 'store/log/verify-log.ts', from: ' || (await isAllInFile(handle, start, file))', to: '' }],
+    edits: [{ file: 'store/wal/verify-log.ts', from: ' || (await isAllInFile(handle, start, file))', to: '' }],
     explore: tearHeaders,
   },
 ];

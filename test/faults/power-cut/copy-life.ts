@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { writeBackup } from '../../../src/admin/backup/backup-file.ts';
+import type { writeBackup } from '../../../src/cli/admin/backup/backup-file.ts';
 import type { openOutput } from '../../../src/cli/export-output.ts';
 import type { Pulled } from '../../../src/common/formats/journal.ts';
 import { ballotOf } from '../../support/paxos.ts';

@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ChangeKind } from '../../../src/admin/change/checks.ts';
-import { lookAt, type Present } from '../../../src/admin/cluster/present.ts';
+import type { ChangeKind } from '../../../src/cli/admin/change/checks.ts';
+import { lookAt, type Present } from '../../../src/cli/admin/cluster/present.ts';
 import { majority } from '../../../src/protocol/quorum.ts';
 import type { Dice } from '../simulation/dice.ts';
 import type { Fault } from './fault.ts';

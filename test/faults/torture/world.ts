@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
-import { gatherStatus } from '../../../src/admin/cluster/gather.ts';
+import { gatherStatus } from '../../../src/cli/admin/cluster/gather.ts';
 import type { MemberStatus } from '../../../src/common/contract/status.ts';
 import type { Wire } from '../../support/wire.ts';
 import type { Dice } from '../simulation/dice.ts';

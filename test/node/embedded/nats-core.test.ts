@@ -1,7 +1,7 @@
 import { type ConnectionOptions, connect } from '@nats-io/transport-node';
 import { headers } from 'nats';
 import { expect, test } from 'vitest';
-import { makeLearner } from '../../../src/admin/change/learner.ts';
+import { makeLearner } from '../../../src/cli/admin/change/learner.ts';
 import { createRegisters } from '../../../src/index.ts';
 import { Embedding, troublesIn } from '../../support/embedding.ts';
 import { temporaryDirectory } from '../../support/host.ts';

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { askCluster } from '../../../src/admin/cluster/present.ts';
-import { compareJournals } from '../../../src/admin/stream/compare.ts';
+import { askCluster } from '../../../src/cli/admin/cluster/present.ts';
+import { compareJournals } from '../../../src/cli/admin/stream/compare.ts';
 import { subjectsOf } from '../../../src/common/contract/subjects.ts';
 import { createDecisionsStream, jetStreamConfig } from '../../support/decisions-stream.ts';
 import { Embedding, troublesIn } from '../../support/embedding.ts';

@@ -1,7 +1,7 @@
-import { mayChange } from '../../../../src/admin/change/checks.ts';
-import { askCluster, lookAt } from '../../../../src/admin/cluster/present.ts';
-import { copyDecided } from '../../../../src/admin/export/export.ts';
-import { verifyMembers } from '../../../../src/admin/verify/verify.ts';
+import { mayChange } from '../../../../src/cli/admin/change/checks.ts';
+import { askCluster, lookAt } from '../../../../src/cli/admin/cluster/present.ts';
+import { copyDecided } from '../../../../src/cli/admin/export/export.ts';
+import { verifyMembers } from '../../../../src/cli/admin/verify/verify.ts';
 import { RefusedError, UnavailableError } from '../../../../src/common/contract/errors.ts';
 import { Retirements } from '../../../../src/protocol/retirement.ts';
 import type { Condition } from './damage.ts';

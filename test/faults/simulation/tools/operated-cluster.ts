@@ -1,5 +1,5 @@
-import { changeMembers } from '../../../../src/admin/change/change.ts';
-import { type ChangeKind, needsLearner } from '../../../../src/admin/change/checks.ts';
+import { changeMembers } from '../../../../src/cli/admin/change/change.ts';
+import { type ChangeKind, needsLearner } from '../../../../src/cli/admin/change/checks.ts';
 import { createRegisters, type RegisterClient } from '../../../../src/client/index.ts';
 import { subjectsOf } from '../../../../src/common/contract/subjects.ts';
 import { sleep } from '../../../../src/common/timing/timers.ts';

@@ -1,8 +1,8 @@
-import { whyIncomplete } from '../../../../src/admin/recovery/coverage.ts';
-import { lossOf } from '../../../../src/admin/recovery/loss.ts';
-import { type Copy, originsOf, verdictOnCopies } from '../../../../src/admin/recovery/one-cluster.ts';
-import { copyOfStore } from '../../../../src/admin/recovery/rewrite.ts';
-import { savedIn } from '../../../../src/admin/recovery/saved-registers.ts';
+import { whyIncomplete } from '../../../../src/cli/admin/recovery/coverage.ts';
+import { lossOf } from '../../../../src/cli/admin/recovery/loss.ts';
+import { type Copy, originsOf, verdictOnCopies } from '../../../../src/cli/admin/recovery/one-cluster.ts';
+import { copyOfStore } from '../../../../src/cli/admin/recovery/rewrite.ts';
+import { savedIn } from '../../../../src/cli/admin/recovery/saved-registers.ts';
 import { decodePulled, encodePulled } from '../../../../src/common/formats/journal.ts';
 import type { Store } from '../../../../src/common/ports.ts';
 import { NO_EPOCH } from '../../../../src/protocol/epochs.ts';

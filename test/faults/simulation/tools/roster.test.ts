@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { removeStore } from '../../../../src/admin/change/forget.ts';
-import { lookAt } from '../../../../src/admin/cluster/present.ts';
+import { removeStore } from '../../../../src/cli/admin/change/forget.ts';
+import { lookAt } from '../../../../src/cli/admin/cluster/present.ts';
 import { sleep } from '../../../../src/common/timing/timers.ts';
 import { RosterKeeper } from '../../../../src/node/retire/roster-keeper.ts';
 import { longTest, sample } from '../../../support/long.ts';

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import * as kinship from '../../../../src/admin/recovery/kinship.ts';
-import * as verdicts from '../../../../src/admin/verify/verdict.ts';
+import * as kinship from '../../../../src/cli/admin/recovery/kinship.ts';
+import * as verdicts from '../../../../src/cli/admin/verify/verdict.ts';
 import { CatchUp } from '../../../../src/node/follow/catch-up.ts';
 import { ServingPeers } from '../../../../src/node/follow/lists/serving-peers.ts';
 import { longTest, sample } from '../../../support/long.ts';
