@@ -11,10 +11,12 @@ const PURE_CLI =
 
 /** `npm run test:unit`: tests that need no build, no server and no SQLite. */
 const UNIT = [
-  'test/{codec,contract,core,follow,formats,members,faults/mutation,observe,protocol,retire,stream,timing}/**/*.test.ts',
-  'test/node/*.test.ts',
-  `test/cli/@(${PURE_CLI}).test.ts`,
+  'test/{protocol,faults/mutation}/**/*.test.ts',
+  'test/common/!(nats-libraries)/**/*.test.ts',
+  'test/node/!(embedded|nats)/**/*.test.ts',
+  'test/{common,node}/*.test.ts',
   'test/*.test.ts',
+  `test/cli/@(${PURE_CLI}).test.ts`,
 ];
 
 /** The system tests that run whole programs of the manual, or the cluster of `stele/testing`. */
@@ -24,7 +26,7 @@ const PROGRAMS = 'test/{docs/pages,recipes/examples,recipes/languages,testing/cl
 const SYSTEM = [
   'test/faults/{simulation,explore,torture,power-cut,doubles/store}/**/!(smoke).test.ts',
   'test/{system,deploy,compatibility/{upgrade,releases,programs,recorded/releases},package,page,bench}/**/*.test.ts',
-  `test/cli/**/!(${PURE_CLI}).test.ts`,
+  `test/cli/!(${PURE_CLI}).test.ts`,
   PROGRAMS,
   SLOW,
 ];
@@ -33,8 +35,8 @@ const SYSTEM = [
 const EXTENDED = [
   'test/store/{erasing-costs,erasing-traces,old-damage,round-trip,snapshots,start-checks}.slow.test.ts',
   'test/system/{catch-up,damaged-block,floors,members-verify,publish-burst,retire-slips}.test.ts',
-  'test/{client/long-lives,node/embedded/long-lives,nats-libraries/pulse}.slow.test.ts',
-  'test/{nats/stream-erasure,nats/stream-failed-overwrite,recipes/middleware/known-faults}.slow.test.ts',
+  'test/{client/long-lives,node/embedded/long-lives,common/nats-libraries/pulse}.slow.test.ts',
+  'test/{node/nats/stream-erasure,node/nats/stream-failed-overwrite,recipes/middleware/known-faults}.slow.test.ts',
   'test/compatibility/{releases/manual,upgrade/next-version,upgrade/regions}.test.ts',
   'test/faults/{torture/regions,power-cut/erasing}.test.ts',
   'test/deploy/{features-dev,image,regions,runbook-systemd}.test.ts',
@@ -70,7 +72,7 @@ const VARIANTS: Record<string, () => ProjectConfig> = {
   }),
   // Everything that takes a caller's connection, over connections that add tracing headers. The slow tests only add time.
   traced: () => ({
-    include: ['test/{client,nats-libraries,nats,node/embedded}/**/*.test.ts', 'test/recipes/*.test.ts'],
+    include: ['test/{client,common/nats-libraries,node/nats,node/embedded}/**/*.test.ts', 'test/recipes/*.test.ts'],
     exclude: [SLOW],
     env: { TRACE_CONNECTIONS: '1' },
   }),

@@ -43,8 +43,8 @@ function runNode(...args) {
 function writeVersion(manifest) {
   const version = JSON.stringify(manifest.version);
   writeFileSync('dist/common/version.js', `export const VERSION = ${version};\n`);
-  writeFileSync('dist/version.cjs', `exports.VERSION = ${version};\n`);
-  rmSync('dist/version.js.map', { force: true });
+  writeFileSync('dist/common/version.cjs', `exports.VERSION = ${version};\n`);
+  rmSync('dist/common/version.js.map', { force: true });
 }
 
 process.chdir(join(import.meta.dirname, '..'));

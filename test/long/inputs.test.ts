@@ -32,7 +32,7 @@ test.each([
   expect(hashOf(INPUTS, root) !== before).toBe(voids);
 });
 
-test.each(['explore', 'mutate-protocol', 'mutate-core'])(
+test.each(['explore', 'mutate-protocol', 'mutate-roles'])(
   '%s rests on the protocol, and not on the middleware',
   (name) => {
     const files = filesLoadedBy(STEPS.find((step) => step.name === name)?.inputs?.entries ?? []);

@@ -2,6 +2,7 @@ import manifest from '../../package.json' with { type: 'json' };
 import { LAST_RELEASE, LAST_VERSION } from '../compatibility/releases/last-release.ts';
 import { HARMLESS } from '../faults/mutation/harmless.ts';
 import { PARTS, type Part } from '../faults/mutation/parts.ts';
+import { filesOf } from '../faults/mutation/source-file.ts';
 import * as read from './findings.ts';
 import type { Inputs } from './inputs.ts';
 
@@ -65,14 +66,16 @@ function mistakesOf(name: string, minutes: number, files: string, words: RegExp,
 
 function mutationOf(name: string, part: Part): Step {
   const tool = 'test/faults/mutation';
+  const files = filesOf(part);
+  const sources = files.map((path) => `src/${path}`);
   const entries = [
     `${tool}/{main.ts,runner.ts,setup.ts,vitest.config.ts,ignorer.mjs}`,
-    ...(part.files === undefined ? ['*.ts'] : Object.keys(part.files)).map((file) => `src/${name}/${file}`),
+    ...sources,
     ...part.tests.map((pattern) => `test/${pattern}.test.ts`),
   ];
-  const reasons = Object.entries(HARMLESS).filter(([path]) => path.startsWith(`${name}/`));
+  const reasons = Object.entries(HARMLESS).filter(([path]) => files.includes(path));
   const shares = { [`${tool}/parts.ts`]: part, [`${tool}/harmless.ts`]: reasons };
-  const command = `${scripts.mutate} --workers 1 --cache "$(git rev-parse HEAD:src)" src/${name}`;
+  const command = `${scripts.mutate} --workers 1 --cache "$(git rev-parse HEAD:src)" ${sources.join(' ')}`;
   return { ...whole(`mutate-${name}`, 120, read.mutants, command), inputs: { entries, shares } };
 }
 

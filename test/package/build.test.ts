@@ -15,6 +15,8 @@ async function smallCheckout() {
   await mkdir(at('src'));
   await writeFile(at('package.json'), '{ "version": "1.2.3", "bin": { "stele": "dist/main.js" } }');
   await writeFile(at('src/main.ts'), '');
+  await mkdir(at('src/common'));
+  await writeFile(at('src/common/version.ts'), '');
   await writeFile(at('tsconfig.build.json'), JSON.stringify({ compilerOptions, include: ['src'] }));
   await writeFile(at('scripts/build-commonjs.ts'), '');
   await writeFile(at('scripts/build-page.ts'), 'console.log("built");');

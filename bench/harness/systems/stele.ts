@@ -1,7 +1,6 @@
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { NatsConnection } from 'nats';
 import { gatherStatus } from '../../../src/cli/admin/cluster/gather.ts';
@@ -111,7 +110,7 @@ export async function startStele(site: Site, options: SteleOptions): Promise<Ste
     get servers() {
       return [...nats.servers, ...members.map(({ server }) => server())];
     },
-    load: { system: 'stele', servers: nats.addresses, ...(knowsFrames(main) ? { frame: true } : {}) },
+    load: { system: 'stele', servers: nats.addresses, frame: true },
     members,
     replicas: members,
     leader: async () => {
@@ -127,9 +126,4 @@ export async function startStele(site: Site, options: SteleOptions): Promise<Ste
     run: (...args) => stele(...args, ...onNats),
     serving,
   };
-}
-
-/** Whether a build takes batches as binary frames (docs/SERVICE.md). Earlier ones take JSON only. */
-function knowsFrames(main: string): boolean {
-  return existsSync(join(dirname(main), '../contract/frame.js'));
 }

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { excusesIn, judge, type Mutant } from './judge.ts';
 
-const EXCUSE = { path: 'core/a.ts', name: 'A.b', change: 'x < y ⟶ x <= y' };
-const EXCUSES = excusesIn({ 'core/a.ts': { 'A.b': [['They are never equal.', 'x < y ⟶ x <= y']] } });
+const EXCUSE = { path: 'roles/a.ts', name: 'A.b', change: 'x < y ⟶ x <= y' };
+const EXCUSES = excusesIn({ 'roles/a.ts': { 'A.b': [['They are never equal.', 'x < y ⟶ x <= y']] } });
 const mutant = (outcome: Mutant['outcome'], over = {}): Mutant => ({ ...EXCUSE, line: 1, outcome, ...over });
 
 test('a reason excuses one mutant, and not a second one that looks the same', () => {
@@ -10,7 +10,7 @@ test('a reason excuses one mutant, and not a second one that looks the same', ()
   expect(judge([first, second], EXCUSES)).toEqual({ harmless: [first], unexplained: [second], unused: [] });
 });
 
-test.each([{ path: 'core/b.ts' }, { name: 'A.c' }, { change: 'x < y ⟶ true' }])(
+test.each([{ path: 'roles/b.ts' }, { name: 'A.c' }, { change: 'x < y ⟶ true' }])(
   'a reason does not excuse a mutant with %o',
   (over) => {
     expect(judge([mutant('survived', over)], EXCUSES).unexplained).toHaveLength(1);

@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 import { HARMLESS } from './harmless.ts';
 import { excusesIn, judge, type Mutant } from './judge.ts';
 import { PARTS } from './parts.ts';
-import { mutatedFiles } from './source-file.ts';
+import { filesOf, mutatedFiles } from './source-file.ts';
 import { type RunOptions, runMutants } from './stryker.ts';
 
 const USAGE = `Changes the code that safety depends on, one operator or statement at a time, and runs its unit tests for each change.
@@ -49,9 +49,9 @@ function countsOf(mutants: readonly Mutant[]) {
 /** @returns whether every mutant was noticed or has a reason. */
 async function mutate(paths: readonly string[], run: RunOptions): Promise<boolean> {
   const byPart = new Map<string, readonly Mutant[]>();
-  for (const part of Object.keys(PARTS)) {
-    const some = paths.filter((path) => path.startsWith(`${part}/`));
-    if (some.length > 0) byPart.set(part, await runMutants(part, some, run));
+  for (const [name, part] of Object.entries(PARTS)) {
+    const some = filesOf(part).filter((path) => paths.includes(path));
+    if (some.length > 0) byPart.set(name, await runMutants(name, some, run));
   }
   const mutants = [...byPart.values()].flat().sort((a, b) => a.path.localeCompare(b.path) || a.line - b.line);
   const excuses = excusesIn(HARMLESS).filter(({ path }) => paths.includes(path));

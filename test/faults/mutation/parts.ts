@@ -1,5 +1,7 @@
 /** A directory of `src/`. Its mutants are run against its own unit tests, which keeps each run short. */
 export interface Part {
+  /** Its path below `src/`. */
+  readonly directory: string;
   /** The test files, as patterns below `test/`. */
   readonly tests: readonly string[];
   /** Those among them that are left out: they are slow, or about other code. */
@@ -13,9 +15,10 @@ export interface Part {
  * Code that affects only speed or wording is left out.
  */
 export const PARTS: Readonly<Record<string, Part>> = {
-  protocol: { tests: ['protocol/*', 'contract/retirement'] },
+  protocol: { directory: 'protocol', tests: ['protocol/*', 'common/contract/retirement'] },
   admin: {
-    tests: ['admin/{checks,completeness,erasure-verdict,kinship,loss,salvage-verdict,verdict}'],
+    directory: 'cli/admin',
+    tests: ['cli/admin/{checks,completeness,erasure-verdict,kinship,loss,salvage-verdict,verdict}'],
     files: {
       'change/checks.ts': ['mayChange', 'canChange', 'haveDisks'],
       'export/completeness.ts': ['holdAllDecisions'],
@@ -49,9 +52,10 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'verify/verdict.ts': ['verdictOn', 'isKept', 'outcomeOf', 'findingIn', 'versionsIn', 'isChosen'],
     },
   },
-  core: {
-    tests: ['core/**/*'],
-    without: ['core/flow/{backlog,batch-*,distance,deadlines}'],
+  roles: {
+    directory: 'node/roles',
+    tests: ['node/roles/**/*'],
+    without: ['node/roles/flow/{backlog,batch-*,distance,deadlines}'],
     files: {
       'acceptor/acceptor.ts': [
         'Acceptor.#answerUntouched',
@@ -114,7 +118,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
     },
   },
   follow: {
-    tests: ['follow/**/*'],
+    directory: 'node/follow',
+    tests: ['node/follow/**/*'],
     files: {
       'copy.ts': ['copyFlagged', 'copyByReads'],
       'floor-journals.ts': ['FloorJournals.readUpTo', 'FloorJournals.#read', 'FloorJournals.#giveStates'],
@@ -153,12 +158,13 @@ export const PARTS: Readonly<Record<string, Part>> = {
       ],
     },
   },
-  members: {
-    tests: ['members/**/*'],
+  cluster: {
+    directory: 'node/cluster',
+    tests: ['node/cluster/**/*'],
     without: [
-      'members/presence',
-      'members/charge/in-charge*',
-      'members/change/{behind,changes,slow-member,state-transfer}',
+      'node/cluster/presence',
+      'node/cluster/leadership/in-charge*',
+      'node/cluster/change/{behind,changes,slow-member,state-transfer}',
     ],
     files: {
       'admission.ts': [
@@ -217,7 +223,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'StateTransfer.#undecided',
         'StateTransfer.#adopt',
       ],
-      'charge/floor-raiser.ts': [
+      'leadership/floor-raiser.ts': [
         'FloorRaiser.raise',
         'FloorRaiser.open',
         'FloorRaiser.abandon',
@@ -228,6 +234,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     },
   },
   node: {
+    directory: 'node',
     tests: ['node/{router*,journals}'],
     files: {
       'journals.ts': ['Journals.sourceOf', 'Journals.admittedSourceOf', 'Journals.#peerSource', 'Journals.#sourceAt'],
@@ -235,8 +242,9 @@ export const PARTS: Readonly<Record<string, Part>> = {
     },
   },
   retire: {
-    tests: ['retire/*'],
-    without: ['retire/retirer'],
+    directory: 'node/retire',
+    tests: ['node/retire/*'],
+    without: ['node/retire/retirer'],
     files: {
       'entry-draft.ts': ['EntryDraft.add', 'EntryDraft.#rulesOf', 'EntryDraft.#isStrict', 'EntryDraft.#changes'],
       'mark-mover.ts': ['MarkMover.#marks'],
@@ -245,6 +253,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     },
   },
   store: {
+    directory: 'store',
     tests: ['store/{restored-registers,scanner}', 'faults/doubles/store/damage'],
     files: {
       'journal/scanner.ts': ['Scanner.hasWork', 'Scanner.note', 'Scanner.onFailure', 'Scanner.pass'],

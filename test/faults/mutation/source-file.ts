@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import ts from 'typescript';
-import { PARTS } from './parts.ts';
+import { PARTS, type Part } from './parts.ts';
 
 /** A place in a file, as Stryker's reports give it: lines and columns start at 1. */
 export interface Position {
@@ -19,11 +19,14 @@ export interface Declaration {
 
 const SRC = new URL('../../../src/', import.meta.url);
 
-/** Lists the files that are mutated, by their paths below `src/`. */
+/** Lists the files of a part that are mutated, by their paths below `src/`. */
+export function filesOf({ directory, files }: Part): readonly string[] {
+  const names = files === undefined ? readdirSync(new URL(directory, SRC)) : Object.keys(files);
+  return names.map((name) => `${directory}/${name}`);
+}
+
 export function mutatedFiles(): readonly string[] {
-  return Object.entries(PARTS).flatMap(([part, { files }]) =>
-    (files === undefined ? readdirSync(new URL(part, SRC)) : Object.keys(files)).map((file) => `${part}/${file}`),
-  );
+  return Object.values(PARTS).flatMap(filesOf);
 }
 
 /**
@@ -31,9 +34,9 @@ export function mutatedFiles(): readonly string[] {
  * @throws if `PARTS` names one that the file lacks.
  */
 export function selectedIn(path: string): readonly Declaration[] {
-  const [part = '', ...below] = path.split('/');
+  const part = Object.values(PARTS).find((one) => filesOf(one).includes(path));
   const all = declarationsIn(readFileSync(new URL(path, SRC), 'utf8'));
-  const names = PARTS[part]?.files?.[below.join('/')];
+  const names = part?.files?.[path.slice(part.directory.length + 1)];
   const missing = names?.filter((name) => !all.some((one) => one.name === name)) ?? [];
   if (missing.length > 0)
     throw new Error(`src/${path} has no ${missing.join(', ')}. Update test/faults/mutation/parts.ts.`);

@@ -25,7 +25,7 @@ const REQUESTS = /(?<!\(\) => .*)\bconnection\??\.request(?:Many)?\(/g;
 /** The clock of a member guards its timers, and resolving a promise cannot throw. */
 const TIMERS = /(?<![cC]lock\.)\b(?:setTimeout|setInterval|setImmediate)\((?!attempt,|resolve,|callback:)/g;
 
-test.each(['nats', 'client', 'cli'])(
+test.each(['node/nats', 'client', 'cli'])(
   'in src/%s all comes from NATS, and goes there, by the one way',
   async (folder) => {
     expect(await strayCalls(folder, ON_CONNECTION)).toEqual([]);
@@ -36,7 +36,7 @@ test.each(['nats', 'client', 'cli'])(
 test('no timer of a member, of the library or of the command line can end the process', async () => {
   expect((await strayCalls('.', TIMERS)).sort()).toEqual([
     // `Listeners` is the guard for foreign code, and catches the errors of each listener itself.
-    './observe/listeners.ts: setImmediate(',
+    './node/observe/listeners.ts: setImmediate(',
     // It only resolves promises, and sets the next timer.
     './recipes/http/attempt.ts: setTimeout(',
     // Recipes cannot import the guard. These only resolve a promise, set a field, or add listeners to a stream and resume it.

@@ -77,5 +77,5 @@ test('no other file gets answers from the transport', () => {
   const asking = readdirSync(source, { recursive: true, encoding: 'utf8' }).filter(
     (path) => path.endsWith('.ts') && ASKS_TRANSPORT.test(readFileSync(new URL(path, source), 'utf8')),
   );
-  expect(asking.sort()).toEqual(Object.keys(UNCHECKED));
+  expect(asking.sort()).toEqual(Object.keys(UNCHECKED).sort());
 });
