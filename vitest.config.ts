@@ -35,7 +35,7 @@ const SYSTEM = [
 const EXTENDED = [
   'test/store/{erasing-costs,erasing-traces,old-damage,round-trip,snapshots,start-checks}.slow.test.ts',
   'test/system/{catch-up,damaged-block,floors,members-verify,publish-burst,retire-slips}.test.ts',
-  'test/{client/long-lives,node/embedded/long-lives,common/nats-libraries/pulse}.slow.test.ts',
+  'test/{client/long-lives,node/embedded/long-lives,common/nats-libraries/keepalive}.slow.test.ts',
   'test/{node/nats/stream-erasure,node/nats/stream-failed-overwrite,recipes/middleware/known-faults}.slow.test.ts',
   'test/compatibility/{releases/manual,upgrade/next-version,upgrade/regions}.test.ts',
   'test/faults/{torture/regions,power-cut/erasing}.test.ts',
@@ -93,7 +93,7 @@ const FIRST = [
   'programs/',
   'releases/commands',
   'package/runners',
-  'nats-libraries/pulse',
+  'nats-libraries/keepalive',
   'explore/epochs',
   'embedded/long-lives',
   'client/long-lives',

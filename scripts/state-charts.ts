@@ -1,7 +1,7 @@
 import type { AnyStateMachine, StateNode } from 'xstate';
 import { reconfigurationMachine } from '../src/node/cluster/change/reconfiguration-machine.ts';
 import { floorRaiserMachine } from '../src/node/cluster/leadership/floor-raiser-machine.ts';
-import { inChargeMachine } from '../src/node/cluster/leadership/in-charge-machine.ts';
+import { leadershipMachine } from '../src/node/cluster/leadership/leadership-machine.ts';
 import { processMachine } from '../src/node/process-machine.ts';
 import { acceptorMachine } from '../src/node/roles/acceptor/acceptor-machine.ts';
 import { memberMachine } from '../src/node/roles/member-machine.ts';
@@ -17,7 +17,7 @@ const CHARTS: readonly (readonly [title: string, text: string, machine: AnyState
   [
     'In charge',
     'The member in charge subscribes to the subjects of writes, so NATS routes them to it.',
-    inChargeMachine,
+    leadershipMachine,
   ],
   ['Raising the floor', 'It regains one round trip while the home is away, and after its return.', floorRaiserMachine],
   [

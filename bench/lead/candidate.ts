@@ -19,7 +19,7 @@ interface EtcdCampaign {
   resign(): Promise<void>;
 }
 
-const { system, servers, office, leaseMs } = JSON.parse(process.argv[2] ?? '') as Role;
+const { system, servers, electionName, leaseMs } = JSON.parse(process.argv[2] ?? '') as Role;
 const tell = (type: Event['type']) => process.send?.({ type, atMs: nowMs() } satisfies Event);
 
 async function ofStele(): Promise<Campaign> {
@@ -32,7 +32,7 @@ async function ofStele(): Promise<Campaign> {
   };
   return () => {
     const shutdown = new AbortController();
-    lead(registers, office, work, { signal: shutdown.signal, leaseMs }).catch((error: unknown) => {
+    lead(registers, electionName, work, { signal: shutdown.signal, leaseMs }).catch((error: unknown) => {
       if (error !== shutdown.signal.reason) throw error;
     });
     return () => shutdown.abort();
@@ -41,7 +41,7 @@ async function ofStele(): Promise<Campaign> {
 
 async function ofEtcd(): Promise<Campaign> {
   const etcd = await createEtcdClient({ hosts: servers.map((server) => `http://${server}`) });
-  const election = (etcd as unknown as Electing).election(office, leaseMs / 1_000);
+  const election = (etcd as unknown as Electing).election(electionName, leaseMs / 1_000);
   return () => {
     const campaign = election.campaign(String(process.pid));
     campaign.on('elected', () => tell('began'));

@@ -6,7 +6,7 @@ export interface Role {
   readonly system: 'stele' | 'etcd';
   /** `host:port` of each server. A candidate of stele connects to the first. */
   readonly servers: readonly string[];
-  readonly office: string;
+  readonly electionName: string;
   readonly leaseMs: number;
 }
 

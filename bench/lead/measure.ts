@@ -26,7 +26,7 @@ const RESIGNATIONS_A_ROUND = 5;
 /** The time in which a follower gets to know its leader. */
 const SETTLE_MS = 500;
 
-/** A leader and a follower in an office of their own. */
+/** A leader and a follower in an election of their own. */
 interface Pair {
   leader: Candidate;
   follower: Candidate;
@@ -54,9 +54,9 @@ export async function measure(site: Site, system: Contender, extent: Extent): Pr
   site.tell(`${system.label}: the loss of a server`);
   const steady = await startPair(site, system, 'steady', DEFAULT_LEASE_MS);
   const place = (await system.leader?.()) ?? -1;
-  const inCharge = system.replicas?.[place];
-  if (inCharge === undefined) throw new Error(`No member of ${system.label} leads the writes.`);
-  const changesByMember = await changesAfter(steady, () => inCharge.server().kill());
+  const leadership = system.replicas?.[place];
+  if (leadership === undefined) throw new Error(`No member of ${system.label} leads the writes.`);
+  const changesByMember = await changesAfter(steady, () => leadership.server().kill());
   let changesByNats: number | undefined;
   if (isStele(system)) {
     system.members[place]?.start();
@@ -77,9 +77,9 @@ async function repeat(times: number, once: (round: number) => Promise<number>): 
   return results;
 }
 
-async function startPair(site: Site, system: Contender, office: string, leaseMs: number): Promise<Pair> {
+async function startPair(site: Site, system: Contender, electionName: string, leaseMs: number): Promise<Pair> {
   const { servers } = system.load;
-  const role = { system: isStele(system) ? 'stele' : 'etcd', servers, office, leaseMs } as const;
+  const role = { system: isStele(system) ? 'stele' : 'etcd', servers, electionName, leaseMs } as const;
   const join = async () => {
     const candidate = await Candidate.start(site, { ...role, servers: servers.toReversed() });
     await sleep(SETTLE_MS);

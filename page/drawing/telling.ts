@@ -50,7 +50,7 @@ function tellSent(event: Sent, to: readonly string[]): Told {
 }
 
 /** Says whether a member takes the writes, and in how many round trips if that is known. */
-function chargeText({
+function leadershipText({
   takesWrites,
   oneRoundTrip,
 }: {
@@ -115,7 +115,7 @@ function tell(event: RecordedEvent): Told | undefined {
         event.state === 'serving' ? 'plain' : 'bad',
       );
     case 'charge':
-      return as(`${event.member} ${chargeText(event)}`, [event.member]);
+      return as(`${event.member} ${leadershipText(event)}`, [event.member]);
     case 'cut':
       return as(
         `No message passes between ${listed(event.between[0])} and ${listed(event.between[1])}`,

@@ -80,7 +80,7 @@ export class RunRecorder implements Witness {
     this.#note({ type: 'state', member, state: stage, ...(reason === undefined ? {} : { reason }) });
   }
 
-  onCharge(member: string, takesWrites: boolean): void {
+  onLeadership(member: string, takesWrites: boolean): void {
     this.#note({ type: 'charge', member, takesWrites });
   }
 

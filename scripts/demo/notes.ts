@@ -17,7 +17,7 @@ export function drawNotes(scene: Scene): string {
   return steps
     .flatMap((step, index) => {
       const [beat, before = step] = [beats[index], steps[index - 1]];
-      return beat === undefined || !step.command.startsWith('npx') ? [] : request(scene, step, before.inCharge, beat);
+      return beat === undefined || !step.command.startsWith('npx') ? [] : request(scene, step, before.leadership, beat);
     })
     .join('\n');
 }
@@ -28,7 +28,7 @@ function request(scene: Scene, { command, output, up }: Step, member: string, be
   const { enterMs, answerMs } = beat;
   const arriveMs = enterMs + 550;
   if (output.startsWith('won')) {
-    // The member in charge passes the value on to the others, and all of them save it.
+    // The leader passes the value on to the others, and all of them save it.
     const others = up.filter((id) => id !== member).map((id) => centreOf(scene, id) - home);
     const passed = others.map((x) =>
       draw(scene, sent, home, [

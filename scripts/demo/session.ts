@@ -11,7 +11,7 @@ export interface Step extends Shown {
   /** The members that serve. */
   readonly up: readonly string[];
   /** The member that takes the writes. */
-  readonly inCharge: string;
+  readonly leadership: string;
 }
 
 /** Reads the first session of README: the commands that the picture shows. */
@@ -42,12 +42,12 @@ export async function recordSession(cluster: Cluster): Promise<Step[]> {
 }
 
 /** Waits until these members serve, and the first of them takes the writes, which a returning home does later. */
-async function settled({ connection }: Cluster, alive: readonly string[]): Promise<Pick<Step, 'up' | 'inCharge'>> {
+async function settled({ connection }: Cluster, alive: readonly string[]): Promise<Pick<Step, 'up' | 'leadership'>> {
   for (;;) {
     const serving = (await gatherStatus(connection, 500)).filter(({ state }) => state === 'serving');
     const [first, ...others] = serving.filter(({ takesWrites }) => takesWrites);
     if (first === undefined || others.length > 0 || first.member !== alive[0] || serving.length !== alive.length)
       continue;
-    return { up: serving.map(({ member }) => member), inCharge: first.member };
+    return { up: serving.map(({ member }) => member), leadership: first.member };
   }
 }

@@ -48,9 +48,9 @@ function outline(centre: number, inset = 0): string {
   return `M${centre - foot} ${ground}L${centre - head} ${shoulder}Q${centre} ${shoulder - 2 * ARCH} ${centre + head} ${shoulder}L${centre + foot} ${ground}Z`;
 }
 
-function roleOf({ up, inCharge }: Step, id: string): string {
+function roleOf({ up, leadership }: Step, id: string): string {
   if (!up.includes(id)) return 'killed';
-  return inCharge === id ? 'takes the writes' : '';
+  return leadership === id ? 'takes the writes' : '';
 }
 
 interface Period {

@@ -53,12 +53,12 @@ export class ClientOperations {
       ...options,
       overtaking: newOvertaking(),
       subjectOf: subjects.batchWriteOf,
-      sendAlone: ({ name, opId, value }, { timeoutMs, interest, firstUntilMs, tracker }) => {
+      sendAlone: ({ name, opId, value }, { timeoutMs, cancelToken, firstUntilMs, tracker }) => {
         // The id is printable, so it contains no line break.
         const headers = readyHeaders(`${OP_ID_HEADER}: ${opId}\r\n`);
         return requester.attempt(subjects.writeOf(name), value, {
           timeoutMs,
-          interest,
+          cancelToken,
           firstUntilMs,
           tracker,
           headers,

@@ -316,9 +316,9 @@ export interface Ports {
   readonly passOn?: PassOn | undefined;
   /** Undefined where clients choose their member themselves. */
   readonly readRouting?: ReadRouting | undefined;
-  /** Starts or stops receiving writes, although another member may be in charge: see `Regions`. */
+  /** Starts or stops receiving writes, although another member may be the leader: see `Regions`. */
   readonly takeRegionWrites?: ((takes: boolean) => void) | undefined;
-  /** Leaves all requests of clients to other members, or takes them again: see `InCharge`. */
+  /** Leaves all requests of clients to other members, or takes them again: see `Leadership`. */
   readonly withdraw?: ((isWithdrawn: boolean) => void) | undefined;
   /** Asks NATS for more of the requests that this member takes, or for its usual share again: see `QueueWeight`. */
   readonly takeWeight?: ((takes: boolean) => void) | undefined;

@@ -20,7 +20,7 @@ export interface Settings {
   /** How long the members before this one in the list may be silent until it takes the writes. */
   readonly chargeSilentMs: number;
   /**
-   * The time that the home may be away before its stand-in raises the floor, to write in one round trip. 0 for never;
+   * The time that the home may be away before its acting leader raises the floor, to write in one round trip. 0 for never;
    * a home with a slow CPU or link then keeps the writes too.
    */
   readonly homeAwayMs: number;

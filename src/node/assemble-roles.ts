@@ -1,4 +1,4 @@
-import type { InCharge } from './cluster/leadership/in-charge.ts';
+import type { Leadership } from './cluster/leadership/leadership.ts';
 import { Regions } from './cluster/leadership/regions.ts';
 import type { Peers } from './cluster/peers.ts';
 import type { PrefixWatch } from './cluster/presence.ts';
@@ -17,7 +17,7 @@ import { Requests } from './roles/requests.ts';
 interface RolesParts {
   readonly peers: Peers;
   readonly presence: PrefixWatch;
-  readonly inCharge: InCharge;
+  readonly leadership: Leadership;
   readonly readiness: Readiness;
 }
 
@@ -27,7 +27,7 @@ interface RolesParts {
  */
 export function createRoles(
   context: MemberContext,
-  { peers, presence, inCharge, readiness }: RolesParts,
+  { peers, presence, leadership, readiness }: RolesParts,
   onRetired: () => void,
 ) {
   const decisions = new DecisionCache(context.settings.decisionsBytesMax);
@@ -39,7 +39,7 @@ export function createRoles(
   });
   const messenger = new Messenger(context, peers, acceptor);
   const proposer = new Proposer(context, messenger, learner, acceptor, (): boolean => regions.isSpread);
-  const regions = new Regions(context, { peers, inCharge, proposer });
+  const regions = new Regions(context, { peers, leadership, proposer });
   const tasks = new Tasks(context, new Forwarder(context, { proposer, messenger, learner, openers: regions }));
   const reader = new QuorumReader(context, messenger, learner, tasks);
   const requests = new Requests(context, { prefix: presence, peers: messenger, readiness }, tasks, reader, decisions);

@@ -126,7 +126,7 @@ export async function assemble(
     store,
     clock,
     random: machine.random,
-    publish: (name, decision, stamp) => stream.publisher({ type: 'decided', name, decision }, stamp),
+    publish: (name, decision, sequenceHeader) => stream.publisher({ type: 'decided', name, decision }, sequenceHeader),
     status: () => member.status(),
     isSpread: () => member.current.isSpread,
     hasAllRules: () => hasAllRules(store, (name, done) => member.read(name, done)),
@@ -191,7 +191,7 @@ export async function assemble(
   });
   member.listeners.on('charge', ({ takesWrites }) => {
     if (takesWrites) announcer.onTakeOver();
-    subscriptions.set('isInCharge', takesWrites);
+    subscriptions.set('isLeader', takesWrites);
   });
   for (const problem of [problemWithLasting(nats.connection), problemWithEcho(nats.connection)])
     if (problem !== undefined) member.reportLasting(problem, 'short-connection');

@@ -13,10 +13,10 @@ import { InvariantError } from '../protocol/invariant.ts';
 import { RULES, type Rules } from '../protocol/rules.ts';
 import { createRoles } from './assemble-roles.ts';
 import { Reconfiguration } from './cluster/change/reconfiguration.ts';
+import { Failback } from './cluster/leadership/failback.ts';
 import { FloorRaiser } from './cluster/leadership/floor-raiser.ts';
 import { HomeWatch } from './cluster/leadership/home-watch.ts';
-import { Homecoming } from './cluster/leadership/homecoming.ts';
-import { InCharge } from './cluster/leadership/in-charge.ts';
+import { Leadership } from './cluster/leadership/leadership.ts';
 import { SlowHome } from './cluster/leadership/slow-home.ts';
 import { Peers } from './cluster/peers.ts';
 import { PrefixWatch } from './cluster/presence.ts';
@@ -53,20 +53,20 @@ export class Member {
   readonly #peers: Peers;
   readonly #presence: PrefixWatch;
   readonly #roles: ReturnType<typeof createRoles>;
-  readonly #inCharge: InCharge;
+  readonly #leadership: Leadership;
   readonly #slowHome: SlowHome;
   readonly #homeWatch: HomeWatch;
   readonly #journals: Journals;
   readonly #reconfiguration: Reconfiguration;
   readonly #floorRaiser: FloorRaiser;
-  readonly #homecoming: Homecoming;
+  readonly #failback: Failback;
   readonly #retirer: Retirer;
   readonly #markMover: MarkMover;
   readonly #router: Router;
   /** Whether listeners believe that this member takes the writes. It may have told them so in an earlier epoch. */
-  #isKnownInCharge: boolean;
+  #isKnownLeader: boolean;
   /** The members ahead of it when it began to take the writes, for as long as it does. */
-  #stoodInFor: readonly MemberId[];
+  #actedFor: readonly MemberId[];
   readonly #changedSettings: MemberStatus['settings'];
   #failure: SteleError | undefined;
 
@@ -76,8 +76,8 @@ export class Member {
    */
   constructor(settings: Settings, ports: Ports, rules: Rules = RULES, listeners = new Listeners(), before?: Member) {
     this.#listeners = listeners;
-    this.#isKnownInCharge = before === undefined ? false : before.#isKnownInCharge;
-    this.#stoodInFor = before === undefined ? [] : before.#stoodInFor;
+    this.#isKnownLeader = before === undefined ? false : before.#isKnownLeader;
+    this.#actedFor = before === undefined ? [] : before.#actedFor;
     this.#changedSettings = changedSettings(settings);
     const onChange = (event: MemberEvent) => this.#onChange(event);
     this.#life = new Life(ports, settings, onChange);
@@ -96,18 +96,18 @@ export class Member {
     const presence = new PrefixWatch(context, peers, before === undefined ? undefined : before.#presence);
     const slowHome = new SlowHome(context, before === undefined ? undefined : before.#slowHome);
     this.readiness = new Readiness(context, peers, presence, slowHome, before?.readiness);
-    const mayStandIn = () => this.#mayRelieveHome;
+    const mayActAsLeader = () => this.#mayRelieveHome;
     const homeWatch = new HomeWatch(
       context,
-      { peers, mayStandIn },
+      { peers, mayActAsLeader },
       before === undefined ? undefined : before.#homeWatch,
     );
-    const inCharge = new InCharge({ ...context, emit: onChange }, inOrder, peers, this.readiness, {
+    const leadership = new Leadership({ ...context, emit: onChange }, inOrder, peers, this.readiness, {
       onChange: () => this.#roles.regions.review(),
       onAnswer: (sender, tookMs) => homeWatch.note(sender, tookMs),
     });
 
-    const roles = createRoles(context, { peers, presence, inCharge, readiness: this.readiness }, () =>
+    const roles = createRoles(context, { peers, presence, leadership, readiness: this.readiness }, () =>
       this.#markMover.wake(),
     );
     const { acceptor, learner, proposer, tasks, reader } = roles;
@@ -117,30 +117,30 @@ export class Member {
     const { catchUp, sourceOf, linkTo, own: journal } = journals;
     const reconfiguration = new Reconfiguration(
       context,
-      { peers, presence, inCharge, acceptor, proposer, tasks, reader, catchUp, sourceOf, linkTo },
+      { peers, presence, leadership, acceptor, proposer, tasks, reader, catchUp, sourceOf, linkTo },
       before === undefined ? undefined : before.#reconfiguration,
     );
     learner.deliverTo({ tasks, reconfiguration });
     this.#router = new Router(
       context,
-      { ...roles, peers, presence, inCharge, slowHome, journal, reconfiguration },
+      { ...roles, peers, presence, leadership, slowHome, journal, reconfiguration },
       inOrder[0],
     );
 
     this.#floorRaiser = new FloorRaiser(context, { peers, acceptor, proposer, journals: journals.forFloor });
-    this.#homecoming = new Homecoming(
+    this.#failback = new Failback(
       context,
-      { peers, inCharge, catchUp, sourceOf: journals.admittedSourceOf },
-      before === undefined ? 'start' : before.#inCharge.isRelieved ? 'stood-aside' : 'took-part',
+      { peers, leadership, catchUp, sourceOf: journals.admittedSourceOf },
+      before === undefined ? 'start' : before.#leadership.isRelieved ? 'stood-aside' : 'took-part',
     );
     const ruleLog = new RuleLog(context, { tasks, acceptor, sourceOf: journals.admittedSourceOf });
     this.#retirer = new Retirer(context, ruleLog);
-    this.#markMover = new MarkMover(context, ruleLog, inCharge);
+    this.#markMover = new MarkMover(context, ruleLog, leadership);
 
-    this.#life.add(acceptor.child, this.#floorRaiser.child, inCharge.child, reconfiguration.child);
+    this.#life.add(acceptor.child, this.#floorRaiser.child, leadership.child, reconfiguration.child);
     this.#peers = peers;
     this.#presence = presence;
-    this.#inCharge = inCharge;
+    this.#leadership = leadership;
     this.#slowHome = slowHome;
     this.#homeWatch = homeWatch;
     this.#roles = roles;
@@ -161,7 +161,7 @@ export class Member {
       }
     });
     this.#peers.start();
-    this.#homecoming.start();
+    this.#failback.start();
     this.#presence.start();
     if (this.#presence.hasServed) this.readiness.watchWhileJoining();
     this.#reconfiguration.start();
@@ -213,7 +213,7 @@ export class Member {
     const homeLag = this.#slowHome.lag;
     return statusOf(this.#context.store, {
       state: this.readiness.state,
-      takesWrites: this.#inCharge.takesWrites,
+      takesWrites: this.#leadership.takesWrites,
       ...this.#writePath(),
       pending: this.requests.pending.count,
       settings: this.#changedSettings,
@@ -235,7 +235,7 @@ export class Member {
   /** In regions, each member takes the writes of its own clients, and the home is where the operator wants it. */
   get #mayRelieveHome(): boolean {
     const isFit = this.readiness.canServe && this.#context.disk.speed.isQuick;
-    return this.#inCharge.isNextInLine && isFit && !this.isSpread;
+    return this.#leadership.isNextInLine && isFit && !this.isSpread;
   }
 
   #region(): Pick<MemberStatus, 'region' | 'natsVersion' | 'takesRegionWrites' | 'peers'> {
@@ -245,7 +245,7 @@ export class Member {
       const roundTripMs = distance.roundTripMs(peer.member);
       return roundTripMs === undefined ? peer : { ...peer, roundTripMs: Math.round(10 * roundTripMs) / 10 };
     });
-    const takesRegionWrites = this.#roles.regions.takesWrites && !this.#inCharge.takesWrites;
+    const takesRegionWrites = this.#roles.regions.takesWrites && !this.#leadership.takesWrites;
     return {
       peers,
       ...(region !== undefined && { region }),
@@ -264,7 +264,7 @@ export class Member {
   #writePath(): Pick<MemberStatus, 'oneRoundTrip' | 'floor'> {
     const { isOpening, floor } = this.#roles.proposer;
     return {
-      ...(this.#inCharge.takesWrites && { oneRoundTrip: isOpening }),
+      ...(this.#leadership.takesWrites && { oneRoundTrip: isOpening }),
       ...(isFloor(floor) && { floor: formatBallot(floor) }),
     };
   }
@@ -295,12 +295,12 @@ export class Member {
 
   /** Hands the clients' writes over to another member. Resolves once one takes them, or after a timeout. */
   handOverWrites(): Promise<void> {
-    return this.#inCharge.handOver();
+    return this.#leadership.handOver();
   }
 
   /** Stops taking requests, finishes those under way within `drainTimeoutMs`, and closes the store. See `done`. */
   drain(): Promise<boolean> {
-    this.#inCharge.stop();
+    this.#leadership.stop();
     this.requests.drain();
     return this.done;
   }
@@ -326,7 +326,7 @@ export class Member {
   #fail(error: SteleError): void {
     this.#failure ??= error;
     // Stop this first, while the machines still run, so that the status and the service learn of it.
-    this.#inCharge.stop();
+    this.#leadership.stop();
     // Answer the pending requests now, or their clients would wait for a timeout.
     this.#roles.tasks.handBack();
     this.#roles.reader.handBack();
@@ -344,22 +344,22 @@ export class Member {
     return false;
   }
 
-  /** Reports a change of the state or of who is in charge, and starts the parts that wait until the member serves. */
+  /** Reports a change of the state or of who is the leader, and starts the parts that wait until the member serves. */
   #onChange(event: MemberEvent): void {
     const isServing = event.type === 'state' && event.state === 'serving';
     // Announce the member before it takes its first request: another cluster may serve on this prefix.
     if (isServing) this.#presence.serve();
     if (event.type === 'charge') {
-      this.#isKnownInCharge = event.takesWrites;
-      this.#stoodInFor = event.takesWrites ? this.#inCharge.ahead : [];
-      this.#floorRaiser.onCharge(event.takesWrites);
+      this.#isKnownLeader = event.takesWrites;
+      this.#actedFor = event.takesWrites ? this.#leadership.ahead : [];
+      this.#floorRaiser.onLeadership(event.takesWrites);
     }
     this.#listeners.emit(event);
     if (isServing && this.#context.isObserver) this.readiness.watchAsObserver();
     if (!isServing || this.#context.isObserver) return;
     this.#roles.reader.start();
-    this.#inCharge.start(this.#stoodInFor);
-    if (this.#isKnownInCharge && !this.#inCharge.takesWrites) this.#onChange({ type: 'charge', takesWrites: false });
+    this.#leadership.start(this.#actedFor);
+    if (this.#isKnownLeader && !this.#leadership.takesWrites) this.#onChange({ type: 'charge', takesWrites: false });
     this.#roles.regions.start();
     this.#journals.catchUp.start();
   }

@@ -134,7 +134,7 @@ export class Readiness {
   /**
    * Lets an observer leave its reads to the members that it hears, while it cannot serve. If another cluster has taken
    * their place, it leaves the reads for good, because that cluster may decide its registers differently. For voters see
-   * `InCharge`. Without the rules it takes no reads at all.
+   * `Leadership`. Without the rules it takes no reads at all.
    */
   watchAsObserver(): void {
     const { lifetime, settings, withdraw, emit } = this.#context;

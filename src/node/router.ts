@@ -5,7 +5,7 @@ import { isFloor } from '../protocol/floor.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import type { Opened, Request } from '../protocol/messages.ts';
 import type { Reconfiguration } from './cluster/change/reconfiguration.ts';
-import type { InCharge } from './cluster/leadership/in-charge.ts';
+import type { Leadership } from './cluster/leadership/leadership.ts';
 import type { Regions } from './cluster/leadership/regions.ts';
 import type { SlowHome } from './cluster/leadership/slow-home.ts';
 import type { Peers } from './cluster/peers.ts';
@@ -30,7 +30,7 @@ export interface RouterParts {
   readonly messenger: Messenger;
   readonly requests: Pick<Requests, 'writePassed' | 'taken'>;
   readonly slowHome: Pick<SlowHome, 'onProbe'>;
-  readonly inCharge: InCharge;
+  readonly leadership: Leadership;
   readonly regions: Pick<Regions, 'hear' | 'isOpening'>;
   readonly journal: JournalPages;
   readonly reconfiguration: Reconfiguration;
@@ -73,7 +73,7 @@ export class Router {
         return;
       case 'probe':
       case 'charge':
-        if (peers.trusts(message.sender)) this.#onCharge(message, respond);
+        if (peers.trusts(message.sender)) this.#onLeadership(message, respond);
         return;
       case 'pull':
         journal.pull(message, respond);
@@ -91,10 +91,10 @@ export class Router {
     }
   }
 
-  #onCharge(message: Extract<PeerMessage, { type: 'probe' | 'charge' }>, respond: Respond): void {
-    const { slowHome, requests, inCharge } = this.#parts;
+  #onLeadership(message: Extract<PeerMessage, { type: 'probe' | 'charge' }>, respond: Respond): void {
+    const { slowHome, requests, leadership } = this.#parts;
     if (message.type === 'probe') slowHome.onProbe(message.homeLag, requests.taken);
-    inCharge.hear(message, respond);
+    leadership.hear(message, respond);
   }
 
   #mayAnswer(sender: Credentials): boolean {

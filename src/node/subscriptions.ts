@@ -5,7 +5,7 @@ interface Service {
 
 /** Everything that decides which requests of clients a member subscribes to. */
 interface Reasons {
-  isInCharge: boolean;
+  isLeader: boolean;
   takesRegionWrites: boolean;
   /** False while it copies from a later epoch. */
   takesReads: boolean;
@@ -20,7 +20,7 @@ export class Subscriptions {
   readonly #service: Service;
   readonly #serveRules: () => (() => void) | undefined;
   readonly #reasons: Reasons = {
-    isInCharge: false,
+    isLeader: false,
     takesRegionWrites: false,
     takesReads: true,
     takesRules: false,
@@ -37,8 +37,8 @@ export class Subscriptions {
   set(reason: keyof Reasons, holds: boolean): void {
     if (this.#reasons[reason] === holds) return;
     this.#reasons[reason] = holds;
-    const { isInCharge, takesRegionWrites, takesReads, takesRules, isWithdrawn } = this.#reasons;
-    this.#service.takeWrites((isInCharge || takesRegionWrites) && !isWithdrawn);
+    const { isLeader, takesRegionWrites, takesReads, takesRules, isWithdrawn } = this.#reasons;
+    this.#service.takeWrites((isLeader || takesRegionWrites) && !isWithdrawn);
     this.#service.takeReads(takesReads && !isWithdrawn);
     if (takesRules && !isWithdrawn) this.#stopRules ??= this.#serveRules();
     else {

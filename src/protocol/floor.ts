@@ -104,11 +104,11 @@ export function isAtOwnFloor(
 }
 
 /**
- * Returns whether a stand-in raises the floor now. It affects speed only. The home does not wait: it raises the floor as
+ * Returns whether an acting leader raises the floor now. It affects speed only. The home does not wait: it raises the floor as
  * soon as another one has ended its round 0.
- * @param standsInMs how long it has taken the writes without a break.
- * @param homeAwayMs the time that the home has to come back; 0 if a stand-in never raises the floor.
+ * @param actingMs how long it has taken the writes without a break.
+ * @param homeAwayMs the time that the home has to come back; 0 if an acting leader never raises the floor.
  */
-export function mustRaiseFloor(standsInMs: number, homeAwayMs: number): boolean {
-  return homeAwayMs > 0 && standsInMs >= homeAwayMs;
+export function mustRaiseFloor(actingMs: number, homeAwayMs: number): boolean {
+  return homeAwayMs > 0 && actingMs >= homeAwayMs;
 }

@@ -14,8 +14,8 @@ import { majority } from './quorum.ts';
 export interface RegionReport {
   /** The name of its NATS cluster; null if that has none. */
   readonly region: string | null;
-  readonly isInCharge: boolean;
-  /** Whether it is in charge, and decides new registers in one round trip. */
+  readonly isLeader: boolean;
+  /** Whether it is the leader, and decides new registers in one round trip. */
   readonly isOpening: boolean;
 }
 
@@ -29,7 +29,7 @@ export function isSpread(region: string | null, others: readonly RegionReport[])
  * @param others the members that have answered it lately.
  */
 export function takesRegion(region: string | null, others: readonly RegionReport[], members: number): boolean {
-  const isTaken = others.some((other) => other.isInCharge && other.region === region);
+  const isTaken = others.some((other) => other.isLeader && other.region === region);
   return 1 + others.length >= majority(members) && isSpread(region, others) && !isTaken;
 }
 

@@ -57,7 +57,7 @@ import {
   openingBallot,
   outcomesOf,
 } from './round-zero.ts';
-import { isFar, isHome, mayTakeWrites, mustStandIn } from './succession.ts';
+import { isFar, isHome, mayTakeWrites, mustActAsLeader } from './succession.ts';
 
 /**
  * Every rule that the proof relies on, as one object that a member is given. `npm run explore` searches
@@ -149,7 +149,7 @@ export const RULES = Object.freeze({
   movedMark,
   /** In charge. */
   mayTakeWrites,
-  mustStandIn,
+  mustActAsLeader,
   mustRaiseFloor,
   isFar,
   /** Outcomes for clients. */

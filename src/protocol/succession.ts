@@ -6,7 +6,7 @@ import { majority } from './quorum.ts';
  * distinguished proposer (Paxos Made Simple §2.4) that owns round 0 of every register.
  *
  * Safety: all members of an epoch must agree on the home. So this order and the list of members change
- * with the epoch only. Which member stands in for the home matters for speed only,
+ * with the epoch only. Which member leads in place of the home matters for speed only,
  * because it proposes from round 1 up, as any member may.
  */
 export function succession(members: readonly MemberId[]): readonly MemberId[] {
@@ -28,12 +28,12 @@ export function mayTakeWrites(heard: number, members: number): boolean {
 }
 
 /**
- * Returns whether a member stands in, that is, takes the clients' writes because nobody ahead
+ * Returns whether a member acts as leader, that is, takes the clients' writes because nobody ahead
  * of it in the succession does.
  * @param ahead for each member ahead of it, whether that member is gone.
- * @param _standsIn whether it stands in already. The rule does not need it; planted mistakes do.
+ * @param _isActingLeader whether it acts as leader already. The rule does not need it; planted mistakes do.
  */
-export function mustStandIn(ahead: readonly boolean[], _standsIn: boolean): boolean {
+export function mustActAsLeader(ahead: readonly boolean[], _isActingLeader: boolean): boolean {
   return ahead.every((isGone) => isGone);
 }
 

@@ -4,7 +4,7 @@ import { endOf } from './ends.ts';
 import { ignoreRetired } from './retired.ts';
 import { warnIfUnset } from './warnings.ts';
 
-/** An epoch of an office and its leader. It ends when the next epoch has a leader. */
+/** An epoch of an election and its leader. It ends when the next epoch has a leader. */
 export interface Term {
   /** The fencing token: 1, 2, 3, … Send it with every change that the leader makes. */
   readonly epoch: number;
@@ -14,19 +14,19 @@ export interface Term {
 
 const NOBODY = '';
 
-/** Returns the latest term of an office, or undefined if there was none. The term may have ended since. */
-export async function currentTerm(registers: Registers, office: string): Promise<Term | undefined> {
-  const term = await latestFrom(registers, office, 1);
+/** Returns the latest term of an election, or undefined if there was none. The term may have ended since. */
+export async function currentTerm(registers: Registers, election: string): Promise<Term | undefined> {
+  const term = await latestFrom(registers, election, 1);
   return term.epoch === 0 ? undefined : term;
 }
 
 /** Returns the latest term, given that all epochs below `from` are decided or retired. */
-async function latestFrom(registers: Registers, office: string, from: number): Promise<Term> {
-  const epoch = (await endOf(registers, (number) => nameOf(office, number), from)) - 1;
+async function latestFrom(registers: Registers, election: string, from: number): Promise<Term> {
+  const epoch = (await endOf(registers, (number) => nameOf(election, number), from)) - 1;
   if (epoch < from) return { epoch, leader: NOBODY };
-  const leader = await registers.read(nameOf(office, epoch)).catch(ignoreRetired);
+  const leader = await registers.read(nameOf(election, epoch)).catch(ignoreRetired);
   // A term that is retired by now has usually ended.
-  return leader === undefined ? await latestFrom(registers, office, epoch + 1) : { epoch, leader: leader as string };
+  return leader === undefined ? await latestFrom(registers, election, epoch + 1) : { epoch, leader: leader as string };
 }
 
 /**
@@ -37,20 +37,20 @@ async function latestFrom(registers: Registers, office: string, from: number): P
  * leader may continue until it learns of the new term. So each system that a leader changes must store the highest
  * epoch that it has seen, in the same transaction as the change, and refuse lower ones.
  * @param candidate a new name for each start of a process. Otherwise a restarted process believes that it still leads.
- * @param ended the term to end; undefined for the first one of the office.
+ * @param ended the term to end; undefined for the first one of the election.
  * @throws BadInputError if the epoch of `ended` is not a whole number, such as the string from a database driver.
  * @throws the errors of `Registers.write`. Calling again with the same arguments is safe.
  * @example
  * const term = await elect(registers, 'billing', candidate, await currentTerm(registers, 'billing'));
  * if (term.leader === candidate) await sendInvoices(term.epoch);
  */
-export async function elect(registers: Registers, office: string, candidate: string, ended?: Term): Promise<Term> {
+export async function elect(registers: Registers, election: string, candidate: string, ended?: Term): Promise<Term> {
   assertId('The candidate', candidate);
   warnIfUnset('The candidate', candidate, 'All processes that pass it lead at once. Give each process its own name.');
   for (let epoch = ended === undefined || ended === null ? 1 : epochAfter(ended); ; ) {
-    const decided = await registers.write(nameOf(office, epoch), candidate).catch(ignoreRetired);
+    const decided = await registers.write(nameOf(election, epoch), candidate).catch(ignoreRetired);
     if (decided !== undefined) return { epoch, leader: decided.value as string };
-    const latest = await latestFrom(registers, office, epoch + 1);
+    const latest = await latestFrom(registers, election, epoch + 1);
     if (latest.leader !== NOBODY) return latest;
     epoch = latest.epoch + 1;
   }
@@ -61,17 +61,17 @@ export async function elect(registers: Registers, office: string, candidate: str
  * The notice may come late.
  * @param options as in `Registers.waitFor`.
  */
-export function nextTerm(registers: Registers, office: string, term: Term, options?: WaitOptions): Promise<Term> {
-  const next = waitForNext(registers, office, term, options);
+export function nextTerm(registers: Registers, election: string, term: Term, options?: WaitOptions): Promise<Term> {
+  const next = waitForNext(registers, election, term, options);
   // A leader that stops may no longer observe the promise, and its rejection must not end the process.
   next.catch(() => undefined);
   return next;
 }
 
-async function waitForNext(registers: Registers, office: string, term: Term, options?: WaitOptions): Promise<Term> {
+async function waitForNext(registers: Registers, election: string, term: Term, options?: WaitOptions): Promise<Term> {
   const epoch = epochAfter(term);
-  const decided = await registers.waitFor(nameOf(office, epoch), options).catch(ignoreRetired);
-  if (decided === undefined) return await latestFrom(registers, office, epoch + 1);
+  const decided = await registers.waitFor(nameOf(election, epoch), options).catch(ignoreRetired);
+  if (decided === undefined) return await latestFrom(registers, election, epoch + 1);
   return { epoch, leader: decided.value as string };
 }
 
@@ -81,7 +81,7 @@ function epochAfter(term: Term): number {
 }
 
 /** Returns the name of the register that holds the leader of an epoch. */
-export function nameOf(office: string, epoch: number): string {
-  assertText('The name of the office', office);
-  return `${office}.epoch-${epoch}`;
+export function nameOf(election: string, epoch: number): string {
+  assertText('The name of the election', election);
+  return `${election}.epoch-${epoch}`;
 }

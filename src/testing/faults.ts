@@ -51,12 +51,12 @@ export class FaultyRequester extends PatientRequester {
   }
 
   override attempt(...request: Parameters<Requester['attempt']>): Promise<Attempt> {
-    const [subject, , { interest }] = request;
+    const [subject, , { cancelToken }] = request;
     const fault = this.#takeFault(subject);
     const attempt = this.#attempt(request, fault);
     // A planned refusal comes at once, and must not turn into an unknown outcome.
-    if (interest === undefined || fault?.outcome === 'refused') return attempt;
-    return this.deadlines.limit(attempt, interest.deadlineMs);
+    if (cancelToken === undefined || fault?.outcome === 'refused') return attempt;
+    return this.deadlines.limit(attempt, cancelToken.deadlineMs);
   }
 
   async #attempt(request: Parameters<Requester['attempt']>, fault: WriteFault | undefined): Promise<Attempt> {
@@ -66,7 +66,7 @@ export class FaultyRequester extends PatientRequester {
     if (!fault.takesEffect) return UNKNOWN;
     const [subject, payload, options] = request;
     // A late answer would reach the caller without the fault.
-    const attempt = await super.attempt(subject, payload, { ...options, interest: undefined });
+    const attempt = await super.attempt(subject, payload, { ...options, cancelToken: undefined });
     if (attempt.type === 'answered') return UNKNOWN;
     // It has not taken effect yet, so the fault waits for the next attempt on this register.
     const name = SUBJECTS.nameIn(subject);

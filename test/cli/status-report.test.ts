@@ -109,8 +109,8 @@ test('a member that takes the writes in place of the home says so', () => {
 });
 
 test('scripts find who takes the writes in fields, and the note keeps its text', () => {
-  const standIn = answer('n2', { takesWrites: true, oneRoundTrip: false, peers: [heard('n1', 9_000)] });
-  const report = reportOf([answer('n1', { oneRoundTrip: true }), standIn, answer('n3')]);
+  const actingLeader = answer('n2', { takesWrites: true, oneRoundTrip: false, peers: [heard('n1', 9_000)] });
+  const report = reportOf([answer('n1', { oneRoundTrip: true }), actingLeader, answer('n3')]);
   expect(report.members).toMatchObject([
     { note: 'takes the writes, in one round trip', takesWrites: true, oneRoundTrip: true },
     {

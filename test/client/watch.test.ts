@@ -1,6 +1,6 @@
 import { connect } from 'nats';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { parseStamp } from '../../src/common/contract/announcement-stamp.ts';
+import { parseSequenceHeader } from '../../src/common/contract/sequence-header.ts';
 import {
   BadInputError,
   type Connection,
@@ -24,7 +24,7 @@ beforeEach(async () => {
 afterEach(() => world.close());
 
 /** Publishes a decision as a member does, on the watcher's own connection, so after it has subscribed. */
-function decide(name: string, value: string | Uint8Array = '"alice"', stamp?: string): void {
+function decide(name: string, value: string | Uint8Array = '"alice"', sequenceHeader?: string): void {
   createDecisionPublisher({ connection: world.client })(
     {
       type: 'decided',
@@ -34,7 +34,7 @@ function decide(name: string, value: string | Uint8Array = '"alice"', stamp?: st
         proposal: { opId: 'op-1', value: typeof value === 'string' ? new TextEncoder().encode(value) : value },
       },
     },
-    parseStamp(stamp ?? ''),
+    parseSequenceHeader(sequenceHeader ?? ''),
   );
 }
 
@@ -65,9 +65,10 @@ describe('watch', () => {
     ['a loss from before its start', 'a.*', ['a.1: s 1 3600000'], ['a.1']],
     ['a decision that only carries a stamp', 'a.*', ['a.1: s 0 0'], ['gap']],
     ['a decision that two members announce', 'a.*', ['a.1: s 1', 'a.1: t 1'], ['a.1']],
-  ])('reads in the stamps %s', async (_, pattern, announcements, expected) => {
+  ])('reads in the sequence headers %s', async (_, pattern, announcements, expected) => {
     const watch = registers.watch(pattern);
-    for (const [name = '', stamp] of announcements.map((one) => one.split(': '))) decide(name, '1', stamp);
+    for (const [name = '', sequenceHeader] of announcements.map((one) => one.split(': ')))
+      decide(name, '1', sequenceHeader);
     decide('a.z');
     expect(await names(watch, expected.length + 1)).toEqual([...expected, 'a.z']);
   });

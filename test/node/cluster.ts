@@ -59,7 +59,7 @@ export class Cluster {
   }
 
   /** Those that take the clients' writes. */
-  get inCharge(): readonly string[] {
+  get leadership(): readonly string[] {
     return this.#names.filter((name) => this.#members.get(name)?.status().takesWrites);
   }
 

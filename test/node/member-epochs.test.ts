@@ -75,7 +75,7 @@ test('a member that took the writes says that it no longer does, also where it p
 });
 
 // Otherwise nobody would subscribe until it has found the home silent again, and published writes would be lost.
-test('a stand-in keeps the writes in the next epoch, until the home answers', async () => {
+test('an acting leader keeps the writes in the next epoch, until the home answers', async () => {
   const { begin, welcome, leave, charges, clock } = world();
   const first = begin();
   await welcome();

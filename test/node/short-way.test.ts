@@ -5,7 +5,7 @@ import { Cluster } from './cluster.ts';
 
 const { chargeSilentMs, newsDelayMs, operationTimeoutMs, probeDelayMs } = DEFAULT_SETTINGS;
 
-/** Of n1, which is the home, and n2 and n3, which stand in for it in that order. */
+/** Of n1, which is the home, and n2 and n3, which lead in place of it in that order. */
 let cluster: Cluster;
 
 beforeEach(() => start(3));
@@ -59,7 +59,7 @@ describe('a write at the home', () => {
 });
 
 describe('a home that is down', () => {
-  test('is stood in for by n2, which decides in rounds', async () => {
+  test('is replaced as leader by n2, which decides in rounds', async () => {
     cluster.silence('n1');
     await cluster.clock.pass(2 * chargeSilentMs);
     const { result } = await passing(cluster.write('n2', 'a', 'v'), 20);
@@ -79,14 +79,14 @@ describe('a home that is down', () => {
 
 describe('while the home and its first deputy are down', () => {
   test.each([3, 5])(
-    'of %i members nobody else stands in but n3, and only where a majority is left',
+    'of %i members nobody else acts as leader but n3, and only where a majority is left',
     async (members) => {
       await start(members);
       await cluster.clock.pass(probeDelayMs);
       cluster.silence('n1');
       cluster.silence('n2');
       await cluster.clock.pass(4 * chargeSilentMs);
-      expect(cluster.inCharge).toEqual(['n1', 'n2', 'n3']);
+      expect(cluster.leadership).toEqual(['n1', 'n2', 'n3']);
       const { result } = await passing(cluster.write('n3', 'r', 'v'), operationTimeoutMs + 20);
       expect(result).toMatchObject(
         members === 5 ? { outcome: 'won', decision: { ballot: { round: 1, member: 'n3' } } } : { outcome: 'unknown' },
@@ -149,14 +149,14 @@ describe('a member that leaves in good order', () => {
     await passing(cluster.write('n1', 'a', 'v'), 10);
     const leaving = cluster.leave('n1');
     await cluster.clock.pass(20);
-    expect([leaving.hasLeft, cluster.inCharge, cluster.serving]).toEqual([true, ['n2'], ['n2', 'n3']]);
+    expect([leaving.hasLeft, cluster.leadership, cluster.serving]).toEqual([true, ['n2'], ['n2', 'n3']]);
     const { result } = await passing(cluster.write('n2', 'b', 'v'), 20);
     expect(result).toMatchObject({ outcome: 'won', decision: { ballot: { round: 1, member: 'n2' } } });
     const { result: read } = await passing(cluster.read('n3', 'a'), 100);
     expect(read).toMatchObject({ outcome: 'decided' });
   });
 
-  test('and stands in has n3 take them', async () => {
+  test('and acts as leader has n3 take them', async () => {
     await start(5);
     await cluster.clock.pass(probeDelayMs);
     for (const name of ['n1', 'n2']) {
@@ -166,7 +166,7 @@ describe('a member that leaves in good order', () => {
     }
     // What has left answers nothing, so that n3 finds out of n1 by its silence.
     await cluster.clock.pass(chargeSilentMs);
-    expect(cluster.inCharge).toEqual(['n3']);
+    expect(cluster.leadership).toEqual(['n3']);
     const { result } = await passing(cluster.write('n3', 'r', 'v'), 20);
     expect(result).toMatchObject({ outcome: 'won' });
   });

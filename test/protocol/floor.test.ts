@@ -86,8 +86,8 @@ describe('a member that raises the floor', () => {
     [2_999, 3_000, false],
     [3_000, 3_000, true],
     [Number.MAX_SAFE_INTEGER, 0, false],
-  ])('does so after %d ms, where the home has %d ms to come back: %s', (standsInMs, homeAwayMs, expected) => {
-    expect(mustRaiseFloor(standsInMs, homeAwayMs)).toBe(expected);
+  ])('does so after %d ms, where the home has %d ms to come back: %s', (actingMs, homeAwayMs, expected) => {
+    expect(mustRaiseFloor(actingMs, homeAwayMs)).toBe(expected);
   });
 });
 

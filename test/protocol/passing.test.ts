@@ -97,7 +97,7 @@ test.each([
   ],
   ['without a majority', 5, [['west', true]], false],
 ] as const)('whether a member takes the writes of its region %s', (_, members, others, takes) => {
-  const reports = others.map(([region, isInCharge]) => ({ region, isInCharge, isOpening: isInCharge }));
+  const reports = others.map(([region, isLeader]) => ({ region, isLeader, isOpening: isLeader }));
   expect(takesRegion('east', reports, members)).toBe(takes);
 });
 

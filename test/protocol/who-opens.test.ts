@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { journalsToOpen, rejectionByFloor } from '../../src/protocol/floor.ts';
 import { UNTOUCHED } from '../../src/protocol/register.ts';
 import { isFromHome, isWhole, mayOpen, OpenedNames } from '../../src/protocol/round-zero.ts';
-import { isFar, isHome, mayTakeWrites, mustStandIn } from '../../src/protocol/succession.ts';
+import { isFar, isHome, mayTakeWrites, mustActAsLeader } from '../../src/protocol/succession.ts';
 import { accepted, ballot, proposal, state } from '../support/paxos.ts';
 
 test('the home is the first member', () => {
@@ -38,8 +38,8 @@ test('an opening is reported by its number only if it got all of its own writes 
   expect(wholes).toEqual([true, false, false]);
 });
 
-test('a member stands in if all ahead of it are gone, and keeps the writes while it hears a majority', () => {
-  expect([mustStandIn([true, true], false), mustStandIn([true, false], false)]).toEqual([true, false]);
+test('a member acts as leader if all ahead of it are gone, and keeps the writes while it hears a majority', () => {
+  expect([mustActAsLeader([true, true], false), mustActAsLeader([true, false], false)]).toEqual([true, false]);
   expect([2, 3].map((heard) => mayTakeWrites(heard, 5))).toEqual([false, true]);
 });
 

@@ -143,9 +143,9 @@ test('claim and elect refuse an owner, or name that owner to everybody', () =>
 test('elect and nextTerm refuse an epoch, or go on to the next one', () =>
   fc.assert(
     fc.asyncProperty(fc.oneof(ANY_VALUE, fc.maxSafeInteger(), fc.double(), fc.nat().map(String)), async (epoch) => {
-      const [office, ended] = [nextName('offices'), { epoch, leader: 'a' } as recipes.Term];
-      const term = await unlessRefused(() => recipes.elect(registers, office, 'b', ended));
-      expect(await unlessRefused(() => recipes.nextTerm(registers, office, ended))).toEqual(term);
+      const [electionName, ended] = [nextName('offices'), { epoch, leader: 'a' } as recipes.Term];
+      const term = await unlessRefused(() => recipes.elect(registers, electionName, 'b', ended));
+      expect(await unlessRefused(() => recipes.nextTerm(registers, electionName, ended))).toEqual(term);
       if (term !== undefined) expect(BigInt(term.epoch)).toBe(BigInt(epoch as number) + 1n);
       expect(term === undefined || typeof epoch === 'number').toBe(true);
     }),

@@ -22,7 +22,7 @@ async function quickAmong(...ids: readonly string[]): Promise<string[]> {
   return quick.map(({ member, epoch, floor }) => `${member} in epoch ${epoch}, floor of ${floor?.split('/')[1]}`);
 }
 
-test('a stand-in regains one round trip, also after a restart, and the home does on its return', async () => {
+test('an acting leader regains one round trip, also after a restart, and the home does on its return', async () => {
   const registers = createRegisters(cluster.connection, { timeoutMs: 30_000 });
   let written = 0;
   let isOver = false;

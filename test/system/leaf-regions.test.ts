@@ -21,7 +21,7 @@ test('on leaf nodes of two hubs, no refused write takes effect, and no sole writ
   const events = await inEachRegion(async (region) => {
     const [member, dataDir] = [MEMBER_IN[region], join(directory, region)];
     await initStore({ dataDir, member, members: Object.values(MEMBER_IN) });
-    // A stand-in would take writes too, so the members are patient with a home that a busy machine delays.
+    // An acting leader would take writes too, so the members are patient with a home that a busy machine delays.
     const settings = { chargeSilentMs: 3_000, ...(region === 'west' && { pendingOperationsMax: 2 }) };
     const node = await createNode({ nats: await connectTo(urls[region], LASTING), dataDir, settings });
     undo.add(() => node.drain());

@@ -47,9 +47,9 @@ test('SIGTERM under load: the member finishes what is under way and leaves with 
   const settings = ['operationTimeoutMs', 'drainTimeoutMs', 'peerSilentMs'].map((name) => `${name}=60000`);
   await cluster.kill('n1');
   const leaving = cluster.start('n1', undefined, ['--setting', settings.join()]);
-  const inCharge = async () =>
+  const leadership = async () =>
     (await cluster.ready()).flatMap(({ member, takesWrites }) => (takesWrites ? member : []));
-  await expect.poll(inCharge).toEqual(['n1']);
+  await expect.poll(leadership).toEqual(['n1']);
   const statusOfN1 = async () => (await gatherStatus(cluster.connection, 300)).find(({ member }) => member === 'n1');
 
   // While the others are frozen, no write can end. Each is sent once, so only n1 can answer it.

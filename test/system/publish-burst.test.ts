@@ -9,7 +9,7 @@ test('a burst of 100,000 plain publishes is written whole, and the first for eac
   const cluster = await startCluster();
   try {
     const { connection } = cluster;
-    // On a busy machine, another member would stand in for the home, and take a part of the burst in its own order.
+    // On a busy machine, another member would lead in place of the home, and take a part of the burst in its own order.
     for (const id of ['n2', 'n3']) {
       await cluster.kill(id);
       cluster.start(id, undefined, ['--setting', 'chargeSilentMs=60000']);

@@ -15,7 +15,7 @@ test('a home that wakes to more writes than it has room for refuses none that ta
     .toMatchObject([{ member: 'n1' }]);
   const { connection } = cluster;
   home.signal('SIGSTOP');
-  // NATS shares the writes between the frozen home and its stand-in, and the library repeats those without an answer.
+  // NATS shares the writes between the frozen home and its acting leader, and the library repeats those without an answer.
   const registers = createRegisters(connection, { timeoutMs: 20_000, tryTimeoutMs: 300 });
   expect(await registers.write('meanwhile', 'v')).toMatchObject({ outcome: 'won' });
   const names = Array.from({ length: 100 }, (_, index) => `burst.${index}`);

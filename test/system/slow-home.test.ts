@@ -59,7 +59,7 @@ function keepCalling({ client }: RoutedCluster): () => Promise<void> {
 }
 
 async function slowDownHome(cluster: RoutedCluster, strike: (site: Site) => () => void): Promise<() => void> {
-  // The stand-in has to see how quick the home can be.
+  // The acting leader has to see how quick the home can be.
   await sleep(1_000);
   const end = strike(cluster.site('n1'));
   undo.add(end);

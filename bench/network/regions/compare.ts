@@ -10,7 +10,7 @@ import { measureArrivals, RATES } from './arrivals.ts';
 import type { Stage } from './clients.ts';
 import { measureLoad } from './load.ts';
 import { measureLone } from './lone.ts';
-import { homeInCharge, measurePauses } from './pauses.ts';
+import { homeLeads, measurePauses } from './pauses.ts';
 import { type RegionsReport, regionsMarkdown } from './report.ts';
 
 export const REGION_PARTS = ['load', 'arrivals', 'lone', 'pauses'] as const;
@@ -32,7 +32,7 @@ export async function compareRegions(local: Site, options: Options): Promise<voi
   const site = { ...local, ...network };
   const { contenders, missing } = await gather(site, only, { ...options, speaksEtcd, hasGateways: true });
   if (contenders.length === 0) throw new Error('There is no system to measure.');
-  await Promise.all(contenders.filter(({ load }) => load.system === 'stele').map((one) => homeInCharge(site, one)));
+  await Promise.all(contenders.filter(({ load }) => load.system === 'stele').map((one) => homeLeads(site, one)));
   const stage: Stage = { site, client, contenders, warmSeconds: warmSecondsOf(options), failures: [] };
   const report: RegionsReport = {
     ...{ startedAt, machine: machineWords(), measuredMs, extent, ...sizes, missing },

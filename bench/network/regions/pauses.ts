@@ -52,7 +52,7 @@ export async function measurePauses(stage: Stage, network: Network, seconds: num
   for (const contender of stage.contenders.filter(({ load }) => load.system === 'stele')) {
     for (const fault of FAULTS) {
       const regions = await attempt(stage, `${fault.words}: ${contender.label}`, async () => {
-        await homeInCharge(stage.site, contender);
+        await homeLeads(stage.site, contender);
         return writeThrough(stage, network, contender, fault, seconds);
       });
       measured.push({ fault: fault.words, contender: contender.id, regions: regions ?? [] });
@@ -98,8 +98,8 @@ export function pauseOf({ seconds, maxMs, timeline = [] }: Pick<Figure, 'seconds
   return { ms: Math.max(maxMs, silentMs), hasEnded: silentMs < SILENT_MS };
 }
 
-/** Waits until all members hear each other, and the home alone is in charge and writes in one round trip. */
-export async function homeInCharge(site: Site, { load }: Contender): Promise<void> {
+/** Waits until all members hear each other, and the home alone is the leader and writes in one round trip. */
+export async function homeLeads(site: Site, { load }: Contender): Promise<void> {
   const connection = await connect({ servers: [...load.servers] });
   try {
     await until(`${HOME} is in charge`, site.signal, async () => {

@@ -5,7 +5,7 @@ import { REGIONS_MS } from '../../network/regions/compare.ts';
 import { sum } from '../../network/regions/figures.ts';
 import { measureLoad } from '../../network/regions/load.ts';
 import { measureLone } from '../../network/regions/lone.ts';
-import { homeInCharge } from '../../network/regions/pauses.ts';
+import { homeLeads } from '../../network/regions/pauses.ts';
 import { type Figures, record, SYSTEMS } from '../results.ts';
 import { type Run, startAll } from './run.ts';
 
@@ -19,7 +19,7 @@ export async function measureRegions(run: Run): Promise<Figures> {
   const roundTripMs = await network.setRoundTrip(REGIONS_MS);
   const site = { ...run.site, ...network };
   const contenders = await startAll({ ...run, site }, SYSTEMS, true);
-  await homeInCharge(site, contenders[0]);
+  await homeLeads(site, contenders[0]);
   const stage: Stage = { site, client, contenders, warmSeconds, failures: [] };
   const figures: Figures = {};
   const recordTrips = (name: string, system: string, ...timesMs: number[]) => {

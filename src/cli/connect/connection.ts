@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
 import { createRegisters, type RegisterClient } from '../../client/index.ts';
 import { SteleError } from '../../common/contract/errors.ts';
-import { Pulse } from '../../common/nats-libraries/pulse.ts';
+import { Keepalive } from '../../common/nats-libraries/keepalive.ts';
 import type { NatsFlags, ServiceFlags } from '../options.ts';
 import { type Access, parseAccess } from './access.ts';
 import { diagnose, dial, RECONNECT_PAUSE_MS, showFailures } from './dial.ts';
@@ -102,7 +102,7 @@ export async function connectClient(flags: NatsFlags, name: string): Promise<Nat
   const timedOut = sleep(timeout * access.servers.length).then(() => Promise.reject(new Error('no answer in time')));
   try {
     const connection = await Promise.race([connecting, timedOut]);
-    Pulse.of(connection).watch();
+    Keepalive.of(connection).watch();
     return connection;
   } catch (error) {
     connecting.then((late) => late.close()).catch(() => undefined);

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { connect as connectTcp } from 'node:net';
 import { type Authenticator, type ConnectionOptions, connect, type NatsConnection } from 'nats';
+import { Keepalive } from '../../common/nats-libraries/keepalive.ts';
 import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
-import { Pulse } from '../../common/nats-libraries/pulse.ts';
 import { systemReason } from '../admin/files/system-reason.ts';
 import { strayAround } from '../environment.ts';
 import { type Access, expiredOn, type Tls } from './access.ts';
@@ -111,7 +111,7 @@ async function dialFirst(access: Access, first: Server, options: ConnectionOptio
       const nowMs = Date.now();
       const sinceMs = nowMs - triedMs;
       triedMs = nowMs;
-      const isSilent = connection !== undefined && Pulse.of(connection).isSilent;
+      const isSilent = connection !== undefined && Keepalive.of(connection).isSilent;
       // The library first tries the server that it has just lost, and would wait for a silent one. It skips a server
       // whose last attempt is more recent than the pause.
       return isSilent && pauseMs > 0 ? Math.max(pauseMs, sinceMs + NEXT_SERVER_MS) : pauseMs;

@@ -66,7 +66,7 @@ export class Chronicle {
     this.#members.set(member, known);
     Object.assign(known, { heardMs: atMs, totals, isLagKnown: report.isLagKnown ?? false });
     this.#setStage(member, known, report.state === 'stopped' ? 'down' : report.state, atMs);
-    this.#setCharge(member, known, report, atMs);
+    this.#setLeader(member, known, report, atMs);
     for (const sample of samples) {
       if (sample.type === 'out') this.#meeting.onSent(member, sample);
       else if (sample.type === 'in') this.#meeting.onReceived(member, sample);
@@ -96,7 +96,7 @@ export class Chronicle {
     known.isLagKnown = false;
     // The first missing report was due at about this time.
     const atMs = known.heardMs === 0 ? nowMs - DELAY_MS : known.heardMs + 1;
-    this.#setCharge(member, known, { takesWrites: false }, atMs);
+    this.#setLeader(member, known, { takesWrites: false }, atMs);
     this.#setStage(member, known, this.#stageAfterSilence(member, known.stage), atMs);
   }
 
@@ -106,7 +106,7 @@ export class Chronicle {
     this.#events.push({ atMs, type: 'state', member, state: stage });
   }
 
-  #setCharge(
+  #setLeader(
     member: MemberId,
     known: KnownMember,
     report: Pick<Report, 'takesWrites' | 'oneRoundTrip'>,

@@ -8,7 +8,7 @@ import { columnsOf } from './table.ts';
 export interface RegionFields {
   /** The name of the NATS cluster that it is connected to. */
   readonly region?: string;
-  /** Whether it takes its region's writes while another member is in charge. */
+  /** Whether it takes its region's writes while another member is the leader. */
   readonly takesRegionWrites?: true;
   /** Its round trip to each member that it hears. */
   readonly roundTripsMs?: Readonly<Record<MemberId, number>>;

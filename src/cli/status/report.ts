@@ -127,7 +127,7 @@ function rowOf(status: Answer, fullest: number, isClash: boolean, epoch: number)
       ? [isObserver(status) ? 'observes: answers reads, and never votes' : 'learns, and has no vote']
       : []),
     ...(!isNonVoter && status.epoch < epoch ? [`still in epoch ${status.epoch} of ${epoch}`] : []),
-    ...(takesWrites ? [chargeNote(status)] : []),
+    ...(takesWrites ? [leaderNote(status)] : []),
     ...faultNotes(status),
     ...retirementNotes(status),
     ...(isClash ? [`store ${storeId}, of ${members.join(', ')}`] : []),
@@ -177,7 +177,7 @@ function retirementNotes({ retirement }: ServiceStatus): string[] {
   ];
 }
 
-function chargeNote({ member, members: [home], oneRoundTrip }: ServiceStatus): string {
+function leaderNote({ member, members: [home], oneRoundTrip }: ServiceStatus): string {
   const charge = member === home ? 'takes the writes' : `takes the writes for ${home}, the home`;
   return oneRoundTrip === undefined ? charge : `${charge}, in ${oneRoundTrip ? 'one round trip' : 'two round trips'}`;
 }

@@ -1,6 +1,6 @@
-import { parseStamp, STAMP_HEADER, type Stamp } from '../../common/contract/announcement-stamp.ts';
 import { RefusedError } from '../../common/contract/errors.ts';
 import { BALLOT_HEADER, OP_ID_HEADER } from '../../common/contract/headers.ts';
+import { parseSequenceHeader, SEQUENCE_HEADER, type SequenceHeader } from '../../common/contract/sequence-header.ts';
 import { listen } from '../../common/nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
 import type { Connection, Message } from '../connection.ts';
@@ -31,9 +31,9 @@ export function decidedIn(message: Message, nameIn: Watched['nameIn'], decode: W
   return { name: nameIn(subject), value: decode(bytes), bytes, ballot, winner: headers?.get(OP_ID_HEADER) ?? '' };
 }
 
-/** Reads the stamp of an announcement. Members that fill the stream send none. */
-export function stampIn(message: Message): Stamp | undefined {
-  return parseStamp(headersIn(message)?.get(STAMP_HEADER) ?? '');
+/** Reads the sequence header of an announcement. Members that fill the stream send none. */
+export function sequenceHeaderIn(message: Message): SequenceHeader | undefined {
+  return parseSequenceHeader(headersIn(message)?.get(SEQUENCE_HEADER) ?? '');
 }
 
 /** Returns the headers of a message. The NATS library parses them on access, and throws if they are malformed. */

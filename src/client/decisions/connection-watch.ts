@@ -1,5 +1,5 @@
 import { RefusedError } from '../../common/contract/errors.ts';
-import { Pulse } from '../../common/nats-libraries/pulse.ts';
+import { Keepalive } from '../../common/nats-libraries/keepalive.ts';
 import { isError } from '../../common/thrown.ts';
 import type { Connection } from '../connection.ts';
 
@@ -45,7 +45,7 @@ export class ConnectionWatch {
    */
   follow(follower: ConnectionListener): () => void {
     this.#followers.add(follower);
-    const unwatch = Pulse.of(this.#connection).watch();
+    const unwatch = Keepalive.of(this.#connection).watch();
     return () => {
       unwatch();
       this.#followers.delete(follower);

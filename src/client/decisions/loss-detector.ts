@@ -1,9 +1,9 @@
 import { LRUCache } from 'lru-cache';
-import { coversFamilies, familyOf, REPEATED, type Stamp } from '../../common/contract/announcement-stamp.ts';
+import { coversFamilies, familyOf, REPEATED, type SequenceHeader } from '../../common/contract/sequence-header.ts';
 
 const REMEMBERED_MAX = 1_024;
 
-/** Reads the stamps of the announcements that one watch gets, and finds out whether it may have missed others. */
+/** Reads the sequence headers of the announcements that one watch gets, and finds out whether it may have missed others. */
 export class LossDetector {
   /** Whether the watch gets every number of a family, unless one is lost. */
   readonly #getsAll: boolean;
@@ -22,8 +22,8 @@ export class LossDetector {
     this.#getsAll = coversFamilies(pattern);
   }
 
-  /** Returns for how long decisions may have been missed; undefined if the stamp shows no loss. */
-  lostForMs(name: string, { series, number, suspectedMs }: Stamp): number | undefined {
+  /** Returns for how long decisions may have been missed; undefined if the sequence header shows no loss. */
+  lostForMs(name: string, { series, number, suspectedMs }: SequenceHeader): number | undefined {
     const atMs = performance.now();
     this.#heardMs = atMs;
     const reconnects = this.#series.get(series);

@@ -1,4 +1,4 @@
-import { REPEATED } from '../../common/contract/announcement-stamp.ts';
+import { REPEATED } from '../../common/contract/sequence-header.ts';
 import { RecentNames } from '../../common/recent-names.ts';
 import { after, attempt } from '../../common/timing/timers.ts';
 import { onAbort } from '../abort.ts';
@@ -7,7 +7,7 @@ import { subscriptionOver } from '../loops.ts';
 import type { WatchOptions } from '../options.ts';
 import type { WatchGap, WatchItem } from '../outcomes.ts';
 import type { Watch } from '../subscriptions.ts';
-import { decidedIn, stampIn, subscribe, type Watched } from './announcements.ts';
+import { decidedIn, sequenceHeaderIn, subscribe, type Watched } from './announcements.ts';
 import { ConnectionWatch } from './connection-watch.ts';
 import { LossDetector } from './loss-detector.ts';
 
@@ -96,10 +96,10 @@ export function startWatch(
     onMessage: (message) => {
       const decided = decidedIn(message, nameIn, decode);
       if (decided === undefined) return;
-      const stamp = stampIn(message);
-      const lostForMs = stamp && losses.lostForMs(decided.name, stamp);
+      const sequenceHeader = sequenceHeaderIn(message);
+      const lostForMs = sequenceHeader && losses.lostForMs(decided.name, sequenceHeader);
       if (lostForMs !== undefined) putGap(Date.now() - Math.ceil(lostForMs));
-      const isNew = stamp === undefined || (stamp.number !== REPEATED && yielded.add(decided.name));
+      const isNew = sequenceHeader === undefined || (sequenceHeader.number !== REPEATED && yielded.add(decided.name));
       if (isNew) mailbox.put({ type: 'decided', ...decided, opId: decided.winner });
     },
     onRefused: (error) => end({ error }),

@@ -57,7 +57,8 @@ export class Pages {
     const [list, [scope]] = [this.#pattern, this.#scopes];
     const subject = scope === undefined ? subjects.read : subjects.batchReadOf(scope);
     const payload = new TextEncoder().encode(JSON.stringify({ list, after, limit }));
-    const ask = ({ tryMs, interest }: TryTime) => requester.attempt(subject, payload, { timeoutMs: tryMs, interest });
+    const ask = ({ tryMs, cancelToken }: TryTime) =>
+      requester.attempt(subject, payload, { timeoutMs: tryMs, cancelToken });
     try {
       const { bytes } = await settle((time) => (signal === undefined ? ask(time) : untilAborted(signal, ask(time))), {
         timeoutMs,

@@ -1,4 +1,4 @@
-import { Pulse } from '../../common/nats-libraries/pulse.ts';
+import { Keepalive } from '../../common/nats-libraries/keepalive.ts';
 import { onAbort } from '../abort.ts';
 import type { Connection } from '../connection.ts';
 
@@ -22,13 +22,13 @@ export class OutageReads {
   readonly #loopSignal: AbortSignal;
   /** The oldest first, so those that were taken back come before the others. */
   readonly #reads = new Set<OutageRead>();
-  readonly #pulse: Pulse;
+  readonly #keepalive: Keepalive;
   /** The number of reconnects before the first of these reads. */
   #reconnects = 0;
   #controller = new AbortController();
 
   constructor(loopSignal: AbortSignal, connection: Connection) {
-    this.#pulse = Pulse.of(connection);
+    this.#keepalive = Keepalive.of(connection);
     this.#loopSignal = loopSignal;
     onAbort(loopSignal, () => this.#controller.abort(loopSignal.reason));
   }
@@ -45,7 +45,7 @@ export class OutageReads {
 
   add(): OutageRead {
     const read = { signal: this.#loopSignal.aborted ? this.#loopSignal : this.#controller.signal };
-    if (this.#reads.size === 0) this.#reconnects = this.#pulse.reconnects;
+    if (this.#reads.size === 0) this.#reconnects = this.#keepalive.reconnects;
     this.#reads.add(read);
     return read;
   }
@@ -60,7 +60,7 @@ export class OutageReads {
    * @param wasNobodyThere whether NATS had no member to give them to.
    */
   takeBack(wasNobodyThere: boolean): void {
-    if (this.areWaiting || !(wasNobodyThere || this.#pulse.reconnects > this.#reconnects)) return;
+    if (this.areWaiting || !(wasNobodyThere || this.#keepalive.reconnects > this.#reconnects)) return;
     this.#controller.abort(TAKEN_BACK);
     this.#controller = new AbortController();
   }

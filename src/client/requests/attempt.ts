@@ -61,7 +61,7 @@ export function refusedWith(status: number, reason: string): Unanswered<never> {
 }
 
 /** Tells a request for how long its reply is wanted. It is much cheaper than an `AbortSignal`. */
-export class Interest {
+export class CancelToken {
   /** The end of the operation, by `performance.now()`. */
   readonly deadlineMs: number;
   hasEnded = false;
@@ -72,9 +72,9 @@ export class Interest {
     this.deadlineMs = deadlineMs;
   }
 
-  /** Returns an interest that lasts for as long as any of these does. */
-  static ofAny(all: readonly Interest[]): Interest {
-    const shared = new Interest(Math.max(...all.map(({ deadlineMs }) => deadlineMs)));
+  /** Returns a token that lasts for as long as any of these does. */
+  static ofAny(all: readonly CancelToken[]): CancelToken {
+    const shared = new CancelToken(Math.max(...all.map(({ deadlineMs }) => deadlineMs)));
     let left = all.length;
     const onEnd = () => {
       left -= 1;
@@ -96,7 +96,7 @@ export interface TryTime {
   /** The time after which it is overdue, once it is sent. */
   readonly tryMs: number;
   /** Lasts until the operation ends. An attempt may wait in the client, and then for its reply, as long as this allows. */
-  readonly interest: Interest;
+  readonly cancelToken: CancelToken;
   /** When the operation was begun. By default, with this attempt. */
   readonly begunMs?: number;
   /** The earlier attempts that may have started the operation. */
@@ -110,7 +110,7 @@ export class Call implements FrameEntry {
   readonly name: string;
   readonly opId: string;
   readonly value: Uint8Array;
-  readonly interest: Interest;
+  readonly cancelToken: CancelToken;
   /** The time after which it is overdue, once it is sent. */
   readonly tryMs: number;
   readonly queuedMs = performance.now();
@@ -125,12 +125,12 @@ export class Call implements FrameEntry {
 
   constructor(
     { name, opId, value }: FrameEntry,
-    { interest, tryMs, begunMs, doubts = 0, unstartedTimeoutMs }: TryTime,
+    { cancelToken, tryMs, begunMs, doubts = 0, unstartedTimeoutMs }: TryTime,
   ) {
     this.name = name;
     this.opId = opId;
     this.value = value;
-    this.interest = interest;
+    this.cancelToken = cancelToken;
     this.tryMs = tryMs;
     this.begunMs = begunMs ?? this.queuedMs;
     this.doubts = doubts;
@@ -141,12 +141,12 @@ export class Call implements FrameEntry {
   }
 
   get deadlineMs(): number {
-    return this.interest.deadlineMs;
+    return this.cancelToken.deadlineMs;
   }
 
   /** Whether its caller has stopped waiting. */
   get isAbandoned(): boolean {
-    return this.interest.hasEnded;
+    return this.cancelToken.hasEnded;
   }
 
   /**
@@ -163,7 +163,7 @@ export class Call implements FrameEntry {
    * @returns whether it was already sent.
    */
   abandon(): boolean {
-    this.interest.end();
+    this.cancelToken.end();
     return this.#isSent;
   }
 }

@@ -1,6 +1,6 @@
 import { within } from '../../common/timing/timers.ts';
 import { onAbort } from '../abort.ts';
-import { type Answer, type Attempt, type Failure, type Interest, NO_ANSWER, type Unanswered } from './attempt.ts';
+import { type Answer, type Attempt, type CancelToken, type Failure, NO_ANSWER, type Unanswered } from './attempt.ts';
 
 /** The most attempts of one operation that stay open. Beyond that, its first and its latest ones do. */
 const OVERDUE_MAX = 16;
@@ -16,7 +16,7 @@ export class EarlierAttempts {
   /** The failure of an attempt that has ended, and may have started the operation. A late refusal leaves no doubt. */
   doubt: Failure | undefined;
   #endedInDoubt = 0;
-  readonly #overdue: { readonly interest: Interest; readonly failure: Failure }[] = [];
+  readonly #overdue: { readonly cancelToken: CancelToken; readonly failure: Failure }[] = [];
   readonly #review: (result: Attempt) => Attempt;
   #onLate: () => void = () => undefined;
 
@@ -49,16 +49,16 @@ export class EarlierAttempts {
     return this.#overdue.length > 0;
   }
 
-  add(result: Attempt, interest: Interest): void {
+  add(result: Attempt, cancelToken: CancelToken): void {
     const attempt = this.#review(result);
     if (attempt.type === 'answered') this.answer ??= attempt;
     else if (!this.isFinal || attempt.type === 'aborted') {
       this.last = attempt;
       this.isFinal = attempt.type === 'aborted' || !attempt.failure.isTransient;
     }
-    if (attempt.type !== 'in-doubt') interest.end();
-    else if (attempt.late === undefined) this.#endInDoubt(interest, attempt.failure);
-    else this.#listen(interest, attempt.failure, attempt.late);
+    if (attempt.type !== 'in-doubt') cancelToken.end();
+    else if (attempt.late === undefined) this.#endInDoubt(cancelToken, attempt.failure);
+    else this.#listen(cancelToken, attempt.failure, attempt.late);
   }
 
   /** Waits for a further attempt, or for the answer to one of these. */
@@ -86,15 +86,15 @@ export class EarlierAttempts {
     this.#giveUp(0, OVERDUE_MAX);
   }
 
-  #listen(interest: Interest, failure: Failure, late: Promise<Attempt>): void {
+  #listen(cancelToken: CancelToken, failure: Failure, late: Promise<Attempt>): void {
     if (this.#overdue.length === OVERDUE_MAX) this.#giveUp(OVERDUE_MAX / 2, 1);
-    const overdue = { interest, failure };
+    const overdue = { cancelToken, failure };
     this.#overdue.push(overdue);
     void late.then((result) => {
-      if (interest.hasEnded) return;
+      if (cancelToken.hasEnded) return;
       this.#overdue.splice(this.#overdue.indexOf(overdue), 1);
       const { last } = this;
-      this.add(result, interest);
+      this.add(result, cancelToken);
       // The timeout of an old attempt must not hide why the latest one failed.
       if (result.type === 'in-doubt' && !this.isFinal) this.last = last;
       this.#onLate();
@@ -102,11 +102,11 @@ export class EarlierAttempts {
   }
 
   #giveUp(from: number, count: number): void {
-    for (const { interest, failure } of this.#overdue.splice(from, count)) this.#endInDoubt(interest, failure);
+    for (const { cancelToken, failure } of this.#overdue.splice(from, count)) this.#endInDoubt(cancelToken, failure);
   }
 
-  #endInDoubt(interest: Interest, failure: Failure): void {
-    interest.end();
+  #endInDoubt(cancelToken: CancelToken, failure: Failure): void {
+    cancelToken.end();
     this.#endedInDoubt += 1;
     // Any reply tells more about the cause than silence does.
     if (this.doubt === undefined || failure.reason !== NO_ANSWER) this.doubt = failure;

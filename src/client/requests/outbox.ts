@@ -9,7 +9,7 @@ import { isWithin } from '../../common/contract/names.ts';
 import { attempt } from '../../common/timing/timers.ts';
 import { untilAborted } from '../abort.ts';
 import type { TryTime } from './attempt.ts';
-import { type Answer, type Attempt, Call, Interest, inDoubt, notStarted, refusedWith } from './attempt.ts';
+import { type Answer, type Attempt, Call, CancelToken, inDoubt, notStarted, refusedWith } from './attempt.ts';
 import { type Ending, MESSAGES_MIN, MessageWindow } from './message-window.ts';
 import { Overload } from './overload.ts';
 import { neededMajority, type Overtaking } from './overtaking.ts';
@@ -64,7 +64,7 @@ interface Shared {
 /** Sends operations of one kind, together if there are several of one scope. */
 export class Outbox {
   readonly #options: OutboxOptions;
-  readonly #gatherings = new Map<string, Gathering>();
+  readonly #batchers = new Map<string, Batcher>();
   /** Scopes whose batches NATS does not permit. */
   readonly #denied = new Set<string>();
   readonly #shared: Shared = {
@@ -86,7 +86,7 @@ export class Outbox {
     const scope = this.#scopeOf(entry.name, time.tryMs);
     const call = new Call(entry, time);
     if (this.#shared.overload.sheds(call, call.queuedMs)) call.settle(TOO_LATE);
-    else if (scope !== undefined) this.#gatheringOf(scope, call.doubts).add(call);
+    else if (scope !== undefined) this.#batcherOf(scope, call.doubts).add(call);
     else if (call.send()) call.settle(this.#shared.sendAlone(call));
     return signal === undefined ? call.attempt : untilAborted(signal, call.attempt, call);
   }
@@ -96,7 +96,7 @@ export class Outbox {
     const sentMs = performance.now();
     const result = await this.#options.sendAlone(call, {
       timeoutMs: tryMsUntil(overload.tryMs(call.tryMs), call.deadlineMs),
-      interest: call.interest,
+      cancelToken: call.cancelToken,
       firstUntilMs: call.doubts > 0 ? undefined : call.deadlineMs,
       tracker: overtaking?.trackerOf(call.name),
     });
@@ -116,14 +116,14 @@ export class Outbox {
    * A message is answered when its last call is. So if the members need longer than an attempt, a retry that travelled
    * with younger calls would time out again, although its own outcome is known by then.
    */
-  #gatheringOf(scope: string, doubts: number): Gathering {
+  #batcherOf(scope: string, doubts: number): Batcher {
     const key = doubts === 0 ? scope : `${scope} ${Math.min(doubts, DOUBTS_APART_MAX)}`;
-    const known = this.#gatherings.get(key);
+    const known = this.#batchers.get(key);
     if (known !== undefined) return known;
-    const onIdle = () => this.#gatherings.delete(key);
-    const gathering = new Gathering(this.#options, this.#shared, scope, () => this.#deny(scope), onIdle);
-    this.#gatherings.set(key, gathering);
-    return gathering;
+    const onIdle = () => this.#batchers.delete(key);
+    const batcher = new Batcher(this.#options, this.#shared, scope, () => this.#deny(scope), onIdle);
+    this.#batchers.set(key, batcher);
+    return batcher;
   }
 
   #deny(scope: string): void {
@@ -139,7 +139,7 @@ export class Outbox {
  * Calls leave in the order in which their operations were begun. If a refused call went to the back of the queue, chance
  * would refuse some calls again and again, although the members have time for all.
  */
-class Gathering {
+class Batcher {
   readonly #options: OutboxOptions;
   readonly #shared: Shared;
   readonly #window: MessageWindow;
@@ -155,7 +155,7 @@ class Gathering {
   #patience: ReturnType<typeof setTimeout> | undefined;
 
   /**
-   * Creates a gathering.
+   * Creates a batcher.
    * @param onDenied called if NATS does not permit the subject.
    * @param onIdle called when it has nothing left to do and can be discarded.
    */
@@ -283,12 +283,12 @@ class Gathering {
     );
     const { overload } = this.#shared;
     const timeoutMs = tryMsUntil(overload.tryMs(Math.max(...calls.map(({ tryMs }) => tryMs))), endsMs);
-    const interest = Interest.ofAny(calls.map((call) => call.interest));
+    const cancelToken = CancelToken.ofAny(calls.map((call) => call.cancelToken));
     const wasStarted = calls.some(({ doubts }) => doubts > 0);
     const sentMs = performance.now();
     const results = await this.#options.requester.attemptBatch(this.#subject, encodeEntries(calls), {
       timeoutMs,
-      interest,
+      cancelToken,
       calls: calls.length,
       firstUntilMs: wasStarted ? undefined : endsMs,
       tracker: this.#options.overtaking?.trackerOf(calls[0]?.name ?? ''),

@@ -9,9 +9,9 @@ import {
 import { jsonIn } from '../../common/contract/json-bytes.ts';
 import { problemWithServer } from '../../common/nats-libraries/connection-status.ts';
 import { ask } from '../../common/nats-libraries/guarded-callbacks.ts';
+import { Keepalive } from '../../common/nats-libraries/keepalive.ts';
 import { deniedBy, natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
 import { type PendingRequest, track } from '../../common/nats-libraries/pending-request.ts';
-import { Pulse } from '../../common/nats-libraries/pulse.ts';
 import { payloadBytesMaxOf } from '../../common/nats-libraries/sending.ts';
 import { asError } from '../../common/thrown.ts';
 import { after, attempt } from '../../common/timing/timers.ts';
@@ -19,7 +19,7 @@ import type { Connection, Message, MessageHeaders } from '../connection.ts';
 import {
   type Answer,
   type Attempt,
-  type Interest,
+  type CancelToken,
   inDoubt,
   NO_ANSWER,
   notStarted,
@@ -27,9 +27,9 @@ import {
   refusedWith,
   type Unanswered,
 } from './attempt.ts';
+import { BusyPeriod, busyPeriodsOf } from './busy-period.ts';
 import { type OverdueRequest, OverdueRequests } from './overdue-requests.ts';
 import type { Tracker } from './overtaking.ts';
-import { Spell, spellsOf } from './spell.ts';
 
 const SETTLED: ReadonlySet<string> = new Set<Outcome>(['won', 'lost', 'decided', 'empty', 'listed']);
 
@@ -107,7 +107,7 @@ export interface RequestOptions {
   /** The time of the attempt. */
   readonly timeoutMs: number;
   /** Keeps the request open beyond that time, and cancels it. */
-  readonly interest?: Interest | undefined;
+  readonly cancelToken?: CancelToken | undefined;
   readonly headers?: MessageHeaders;
   /** The number of calls in the message. 1 by default. */
   readonly calls?: number;
@@ -137,7 +137,7 @@ export class Requester {
   /** Whether an overtaken request is never lost, and so needs no repeat. */
   readonly losesNothing: boolean = false;
   readonly #connection: Connection;
-  readonly #spells: Map<string, Spell>;
+  readonly #busyPeriods: Map<string, BusyPeriod>;
   readonly #overdue = new OverdueRequests();
   /**
    * Whether something else also answers on the subjects of the service, such as a JetStream stream that captures
@@ -147,8 +147,8 @@ export class Requester {
 
   constructor(connection: Connection) {
     this.#connection = connection;
-    this.#spells = spellsOf.get(connection) ?? new Map();
-    spellsOf.set(connection, this.#spells);
+    this.#busyPeriods = busyPeriodsOf.get(connection) ?? new Map();
+    busyPeriodsOf.set(connection, this.#busyPeriods);
   }
 
   /** The largest message that NATS carries, as reported at the last connect. */
@@ -174,13 +174,13 @@ export class Requester {
   #ask<Read>(
     subject: string,
     payload: Uint8Array,
-    { timeoutMs, interest, headers, calls = 1, firstUntilMs, tracker }: RequestOptions,
+    { timeoutMs, cancelToken, headers, calls = 1, firstUntilMs, tracker }: RequestOptions,
     form: ReplyForm<Read>,
   ): Promise<Read | Unanswered<Read>> {
     const lack = problemWithServer(this.#connection.info);
     if (lack !== undefined) return Promise.resolve(notStarted(503, lack, false));
     const sentMs = performance.now();
-    const listenMs = Math.max(timeoutMs, interest === undefined ? 0 : interest.deadlineMs - sentMs);
+    const listenMs = Math.max(timeoutMs, cancelToken === undefined ? 0 : cancelToken.deadlineMs - sentMs);
     const sentBefore = this.#sent;
     const send = () => this.#request(subject, payload, listenMs, headers, form.isOfService);
     const [reply, pending] = track(this.#connection, subject, send);
@@ -194,7 +194,7 @@ export class Requester {
         bytes: payload.length,
         timeoutMs,
         listenMs,
-        interest,
+        cancelToken,
         calls,
         firstUntilMs,
         tracker,
@@ -205,18 +205,19 @@ export class Requester {
 
   /** Waits for the result of a request, or until it is overdue. It does not keep the payload in memory. */
   #follow<Read>(sent: SentRequest, form: ReplyForm<Read>): Promise<Read | Unanswered<Read>> {
-    const { subject, reply, pending, timeoutMs, listenMs, interest } = sent;
-    const pulse = Pulse.of(this.#connection);
-    const unwatch = pulse.watch();
+    const { subject, reply, pending, timeoutMs, listenMs, cancelToken } = sent;
+    const keepalive = Keepalive.of(this.#connection);
+    const unwatch = keepalive.watch();
     // Undefined once the request is overdue: NATS would have denied it by then.
-    let spell: Spell | undefined = this.#spells.get(subject) ?? new Spell(() => this.#spells.delete(subject));
-    this.#spells.set(subject, spell);
-    spell.begin();
+    let busyPeriod: BusyPeriod | undefined =
+      this.#busyPeriods.get(subject) ?? new BusyPeriod(() => this.#busyPeriods.delete(subject));
+    this.#busyPeriods.set(subject, busyPeriod);
+    busyPeriod.begin();
     let isDenied = false;
     const onError = (error: unknown) => {
       isDenied = deniedBy(error)?.operation === 'publish';
-      if (isDenied) return attemptOfDenial(error, spell?.areAllDenied(timeoutMs));
-      if (pulse.isSilent && natsFaultOf(error) === 'timeout') return inDoubt(SILENT, true, error);
+      if (isDenied) return attemptOfDenial(error, busyPeriod?.areAllDenied(timeoutMs));
+      if (keepalive.isSilent && natsFaultOf(error) === 'timeout') return inDoubt(SILENT, true, error);
       return attemptOfError(error, sent.sentBefore === undefined || sent.sentBefore !== this.#sent);
     };
     return new Promise((resolve) => {
@@ -225,9 +226,9 @@ export class Requester {
       const onOverdue = () => {
         clearTimeout(timer);
         tracked?.stop();
-        spell?.end(false);
-        spell = undefined;
-        const failure = { reason: pulse.isSilent ? SILENT : NO_ANSWER, isTransient: true, cause: OVERDUE };
+        busyPeriod?.end(false);
+        busyPeriod = undefined;
+        const failure = { reason: keepalive.isSilent ? SILENT : NO_ANSWER, isTransient: true, cause: OVERDUE };
         overdue = { listenMs, calls: sent.calls, giveUp: () => cancel({ type: 'in-doubt', failure }) };
         const isPutOff = !this.#overdue.admit(overdue);
         if (isPutOff && !this.#overdue.putOff(overdue, sent.sentMs, sent.firstUntilMs ?? 0)) return overdue.giveUp();
@@ -251,8 +252,8 @@ export class Requester {
         this.#overdue.noteEnd(overdue, answer !== undefined);
         tracked?.end(answer, sent.firstUntilMs !== undefined);
         // The denial of a cancelled request may be on its way, and must not pass for that of a later one.
-        if (result === CANCELLED) after(timeoutMs, () => spell?.end(false), ignore);
-        else spell?.end(isDenied);
+        if (result === CANCELLED) after(timeoutMs, () => busyPeriod?.end(false), ignore);
+        else busyPeriod?.end(isDenied);
         report(result);
       };
       reply.then((message) => end(this.#read(message, form))).catch((error: unknown) => isOver || end(onError(error)));
@@ -261,8 +262,8 @@ export class Requester {
         end(result);
         pending?.cancel?.();
       };
-      if (interest?.hasEnded) cancel();
-      else if (interest !== undefined) interest.onEnd = cancel;
+      if (cancelToken?.hasEnded) cancel();
+      else if (cancelToken !== undefined) cancelToken.onEnd = cancel;
     });
   }
 

@@ -1,7 +1,7 @@
 import { RefusedError, type SteleError } from '../../common/contract/errors.ts';
 import { RETIRED_CODE } from '../../common/contract/retirement.ts';
 import { backoffMs } from '../../common/timing/pauses.ts';
-import { type Answer, type Attempt, type Failure, Interest, type TryTime } from './attempt.ts';
+import { type Answer, type Attempt, CancelToken, type Failure, type TryTime } from './attempt.ts';
 import { EarlierAttempts } from './earlier-attempts.ts';
 import type { FirstTry } from './first-try.ts';
 import { PUT_OFF_MS } from './overdue-requests.ts';
@@ -52,10 +52,10 @@ export async function settle(tryOnce: (time: TryTime) => Promise<Attempt>, optio
   let earlier: EarlierAttempts | undefined;
   for (let tries = 1; ; tries += 1) {
     const startedMs = performance.now();
-    const interest = new Interest(deadlineMs);
+    const cancelToken = new CancelToken(deadlineMs);
     const tryMs = Math.min(tryMsOf(tries, options), Math.max(1, deadlineMs - startedMs));
     const unstartedTimeoutMs = hasEffects && earlier?.isHeldBack !== false ? timeoutMs : undefined;
-    const time = { tryMs, interest, begunMs, doubts: earlier?.doubts ?? 0, unstartedTimeoutMs };
+    const time = { tryMs, cancelToken, begunMs, doubts: earlier?.doubts ?? 0, unstartedTimeoutMs };
     const tried = signal?.aborted ? NOT_BEGUN : tryOnce(time);
     const attempt = await (earlier?.race(tried) ?? tried);
     firstTry?.note(performance.now() - startedMs);
@@ -63,11 +63,11 @@ export async function settle(tryOnce: (time: TryTime) => Promise<Attempt>, optio
     if (attempt.type === 'answered') answer = attempt;
     else {
       earlier ??= new EarlierAttempts((result) => inLightOfEarlierCalls(result, options));
-      earlier.add(attempt, interest);
+      earlier.add(attempt, cancelToken);
       answer = await afterFailure(earlier, jitteredPauseMs(tries), deadlineMs, options);
       if (answer === undefined) continue;
     }
-    interest.end();
+    cancelToken.end();
     earlier?.close();
     options.onAnswer?.(answer);
     return answer;

@@ -36,10 +36,10 @@ export async function requestRetirement(
     if (attempt.type === 'not-started') started -= 1;
     return explained(attempt, subject, subjects);
   };
-  const ask = ({ tryMs, interest }: TryTime) => {
+  const ask = ({ tryMs, cancelToken }: TryTime) => {
     started += 1;
     const headers = by === undefined ? {} : { headers: readyHeaders(`${SENDER_HEADER}: ${by}\r\n`) };
-    return requester.attempt(subject, payload, { timeoutMs: tryMs, interest, ...headers }, REPLIES).then(review);
+    return requester.attempt(subject, payload, { timeoutMs: tryMs, cancelToken, ...headers }, REPLIES).then(review);
   };
   const tryOnce = (time: TryTime) => (signal === undefined ? ask(time) : untilAborted(signal, ask(time)));
   const { bytes } = await settle(tryOnce, {

@@ -66,15 +66,15 @@ export interface MemberStatus {
   /** The epoch in which it votes. It rises by one with each change of members. -1 for a learner. */
   readonly epoch: number;
   readonly state: MemberState;
-  /** Whether it is in charge of the clients' writes. One member at a time is, except while that changes. */
+  /** Whether it is the leader of the clients' writes. One member at a time is, except while that changes. */
   readonly takesWrites: boolean;
   /** The name of the NATS cluster that it is connected to. Absent if that has none. */
   readonly region?: string | undefined;
-  /** Set if it takes the writes of its region, while a member in another one is in charge. */
+  /** Set if it takes the writes of its region, while a member in another one is the leader. */
   readonly takesRegionWrites?: boolean | undefined;
   /** The version of its NATS server. Absent if no member has a region. */
   readonly natsVersion?: string | undefined;
-  /** Set if NATS gives some requests to two members. Then only the member in charge takes writes. */
+  /** Set if NATS gives some requests to two members. Then only the leader takes writes. */
   readonly natsDuplicates?: boolean | undefined;
   /** Whether it decides writes in one round trip, as the home or at a floor. Absent unless it takes the writes. */
   readonly oneRoundTrip?: boolean | undefined;

@@ -1,6 +1,6 @@
 import type { NatsConnection } from 'nats';
-import { formatStamp, STAMP_HEADER, type Stamp } from '../../common/contract/announcement-stamp.ts';
 import { EXPECTED_SEQUENCE_HEADER, MESSAGE_ID_HEADER, readyHeaders } from '../../common/contract/headers.ts';
+import { formatSequenceHeader, SEQUENCE_HEADER, type SequenceHeader } from '../../common/contract/sequence-header.ts';
 import { subjectsOf } from '../../common/contract/subjects.ts';
 import type { MemberEvent } from '../../common/events.ts';
 import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
@@ -22,7 +22,7 @@ export interface DecisionPublisherOptions {
 }
 
 /** Publishes the event if it is a decision. Returns whether something was sent. */
-export type DecisionPublisher = (event: MemberEvent, stamp?: Stamp) => boolean;
+export type DecisionPublisher = (event: MemberEvent, sequenceHeader?: SequenceHeader) => boolean;
 
 /**
  * Creates a listener that publishes decisions on `register.decided.<name>`. Core NATS delivers each at most
@@ -33,16 +33,17 @@ export function createDecisionPublisher(options: DecisionPublisherOptions): Deci
   const { connection, prefix, onFailure = () => undefined, hasStream = () => false, probes = () => false } = options;
   const { counts = { published: 0, unpublished: 0 } } = options;
   const subjects = subjectsOf(prefix);
-  return (event, stamp) => {
+  return (event, sequenceHeader) => {
     if (event.type !== 'decided') return false;
     const { name, decision } = event;
     const { proposal } = decision;
     const isAcknowledged = hasStream();
     const expected = isAcknowledged ? `${EXPECTED_SEQUENCE_HEADER}: 0\r\n` : '';
-    const stamped = stamp === undefined ? '' : `${STAMP_HEADER}: ${formatStamp(stamp)}\r\n`;
+    const numbered =
+      sequenceHeader === undefined ? '' : `${SEQUENCE_HEADER}: ${formatSequenceHeader(sequenceHeader)}\r\n`;
     // Names and operation ids were checked at the edge, so neither can contain a line break.
     const headers = readyHeaders(
-      `${decisionLines(decision)}${MESSAGE_ID_HEADER}: ${subjects.messageIdOf(name)}\r\n${traceOf(proposal)}${expected}${stamped}`,
+      `${decisionLines(decision)}${MESSAGE_ID_HEADER}: ${subjects.messageIdOf(name)}\r\n${traceOf(proposal)}${expected}${numbered}`,
     );
     const sent = isAcknowledged || probes() ? { headers, reply: subjects.storedOf(name) } : { headers };
     const failure = send(connection, subjects.decidedOf(name), proposal.value, sent);

@@ -66,7 +66,7 @@ const awaited = list(member, 'members that are awaited', MEMBERS_MAX);
 const forwarders = added(list(member, 'passers of an opening', MEMBERS_MAX));
 const regionReport = struct<RegionReport>({
   region: maybe(token('the name of a region'), 'whether a region has a name'),
-  isInCharge: flag('whether a member is in charge'),
+  isLeader: flag('whether a member is in charge'),
   isOpening: flag('whether a member opens'),
 });
 

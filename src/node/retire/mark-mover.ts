@@ -21,16 +21,16 @@ const AROUND_BYTES = 64;
 export class MarkMover {
   readonly #context: MemberContext;
   readonly #log: RuleLog;
-  readonly #inCharge: { readonly takesWrites: boolean };
+  readonly #leadership: { readonly takesWrites: boolean };
   readonly #seen = new Map<string, { readonly beforeMs: number; readonly sinceMs: number }>();
   /** When the members were last asked, by the monotonic clock, and how far their time was ahead of that clock. */
   #asked = { atMs: Number.NEGATIVE_INFINITY, aheadMs: 0 };
   #isRunning = false;
 
-  constructor(context: MemberContext, log: RuleLog, inCharge: { readonly takesWrites: boolean }) {
+  constructor(context: MemberContext, log: RuleLog, leadership: { readonly takesWrites: boolean }) {
     this.#context = context;
     this.#log = log;
-    this.#inCharge = inCharge;
+    this.#leadership = leadership;
   }
 
   /** Starts to look at the marks, if there are any. Call it whenever the store may have applied a rule. */
@@ -57,7 +57,7 @@ export class MarkMover {
     const { clock, life, lifetime, store } = this.#context;
     const nowMs = clock.now();
     const { atMs, aheadMs } = this.#asked;
-    const lateMs = this.#inCharge.takesWrites ? 0 : OVERDUE_MS;
+    const lateMs = this.#leadership.takesWrites ? 0 : OVERDUE_MS;
     const isDue = this.#moves(nowMs - atMs > TRUST_MS ? Number.POSITIVE_INFINITY : nowMs + aheadMs, lateMs).length > 0;
     const isVoting = life.state === 'serving' && store.identity.epoch !== NO_EPOCH;
     if (!isDue || !isVoting) return;

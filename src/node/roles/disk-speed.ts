@@ -2,7 +2,7 @@
  * Judges whether this member's disk is slow, and whether the others are much quicker. Only finished saves are evidence, so
  * an idle member keeps its verdict. That changes only when several saves in a row contradict it, for some seconds.
  *
- * A wrong "slow" costs a line in the log. A wrong "outpaced" moves the writes from the home to its stand-in.
+ * A wrong "slow" costs a line in the log. A wrong "outpaced" moves the writes from the home to its acting leader.
  */
 
 /** A disk becomes slow above the first time, and quick again below the second. */

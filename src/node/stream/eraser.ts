@@ -36,7 +36,7 @@ export interface StreamEraserOptions {
   readonly overwrites: OverwritesFile;
   readonly clock: Clock;
   readonly lifetime: Lifetime;
-  readonly isInCharge: () => boolean;
+  readonly isLeader: () => boolean;
   /** Called when more messages are gone than this member has removed. They may be lost. */
   readonly onUnexplainedGaps: () => void;
 }
@@ -66,7 +66,7 @@ export class StreamEraser {
 
   /** The number of entries of the log of retirement that are done. Undefined unless this member has a stream to erase. */
   get erasedEntries(): number | undefined {
-    if (this.#created === undefined || !this.#options.isInCharge()) return undefined;
+    if (this.#created === undefined || !this.#options.isLeader()) return undefined;
     return this.#index?.erasedEntries ?? 0;
   }
 
@@ -134,9 +134,9 @@ export class StreamEraser {
 
   /** Brings the index up to the end of the stream. Returns false if this member need not erase, or cannot. */
   async #look(): Promise<boolean> {
-    const { store, isInCharge, onUnexplainedGaps } = this.#options;
+    const { store, isLeader, onUnexplainedGaps } = this.#options;
     const known = this.#index?.last ?? 0;
-    const extent = store.retired.size > 0 && isInCharge() ? await this.#inspect() : undefined;
+    const extent = store.retired.size > 0 && isLeader() ? await this.#inspect() : undefined;
     if (extent === undefined || extent.created !== this.#created || extent.lastSequence < known) this.forget();
     this.#created = extent?.created;
     if (extent === undefined) return false;

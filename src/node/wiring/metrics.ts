@@ -1,6 +1,6 @@
 import { runbookOf } from '../../common/contract/runbook.ts';
 import { followClosed, followStatus } from '../../common/nats-libraries/connection-status.ts';
-import { Pulse } from '../../common/nats-libraries/pulse.ts';
+import { Keepalive } from '../../common/nats-libraries/keepalive.ts';
 import { within } from '../../common/timing/timers.ts';
 import { VERSION } from '../../common/version.ts';
 import { diskUsageOf } from '../../store/files.ts';
@@ -44,7 +44,7 @@ export function wireMetrics(
     reusableBytes: promptly(async () => await reusableBytes?.(), MEASURE_MS),
   });
   member.subscribe(metrics.events.hear);
-  const pulse = {
+  const keepalive = {
     onSilent: (isDropped: boolean) => {
       metrics.onConnection('disconnect');
       if (isDropped) member.report(silentServer(connection), runbookOf('nats-lost'));
@@ -55,7 +55,7 @@ export function wireMetrics(
   };
   endings.push(
     followStatus(connection, ({ type }) => metrics.onConnection(type)),
-    Pulse.of(connection).watch(pulse),
+    Keepalive.of(connection).watch(keepalive),
     followClosed(connection, () => metrics.onConnection('disconnect')),
   );
   return metrics;

@@ -62,7 +62,7 @@ export function wireStream(
   const eraser = new StreamEraser({
     ...shared,
     overwrites,
-    isInCharge: () => member.status().takesWrites,
+    isLeader: () => member.status().takesWrites,
     onUnexplainedGaps: () => keeper.scrubSoon(),
   });
   endings.push(

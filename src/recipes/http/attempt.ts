@@ -53,12 +53,12 @@ export class Attempt {
     return this.#hasOutcome;
   }
 
-  /** Whether the handler learnt of its client's departure before it responded, so that the body may lack its end. */
+  /** Whether the handler learnt of its client's disconnect before it responded, so that the body may lack its end. */
   get isCutShort(): boolean {
     return this.#isCutShort;
   }
 
-  noteDeparture(): void {
+  noteDisconnect(): void {
     this.#isCutShort ||= !this.#hasOutcome;
   }
 

@@ -1,8 +1,8 @@
-import type { Office } from './office.ts';
+import type { Election } from './election.ts';
 import { race, sleep } from './tasks.ts';
 
 /*
- * Decides when to run for office. A wrong decision costs a change of leader, and never lets two of them work.
+ * Decides when to run for election. A wrong decision costs a change of leader, and never lets two of them work.
  *
  * NATS answers a ping with "nobody" once the leader's connection has closed. A few of those show a death, and leave a
  * leader whose NATS server has died the time to reach another. Silence may be trouble in the network, so it must last
@@ -22,11 +22,11 @@ const LOOKS_FOR_QUESTIONS_A_LEASE = 4;
 
 /** A candidate while another one leads. */
 export class Follower {
-  readonly #office: Office;
+  readonly #election: Election;
   #trustsPings = true;
 
-  constructor(office: Office) {
-    this.#office = office;
+  constructor(election: Election) {
+    this.#election = election;
   }
 
   distrustPings(): void {
@@ -36,11 +36,11 @@ export class Follower {
   /** Waits until the leader of an epoch has resigned, or seems to be gone. */
   async untilVacant(epoch: number, stop: AbortSignal | undefined): Promise<void> {
     const untilGone = async (signal: AbortSignal) => {
-      const leaseMs = (await this.#office.leaseMsOf(epoch, signal)) ?? this.#office.leaseMs;
+      const leaseMs = (await this.#election.leaseMsOf(epoch, signal)) ?? this.#election.leaseMs;
       do await this.#untilUnheard(epoch, leaseMs, signal);
       while (!this.#trustsPings && (await this.#answersQuestion(epoch, leaseMs, signal)));
     };
-    await race(stop, untilGone, (signal) => this.#office.untilEnded(epoch, signal));
+    await race(stop, untilGone, (signal) => this.#election.untilEnded(epoch, signal));
   }
 
   async #untilUnheard(epoch: number, leaseMs: number, signal: AbortSignal): Promise<void> {
@@ -48,7 +48,7 @@ export class Follower {
     const timeoutMs = Math.min(TIMEOUT_MS_MAX, Math.ceil(leaseMs / 5));
     let missed = { nobody: 0, silent: 0 };
     for (;;) {
-      const outcome = await this.#office.ping(epoch, timeoutMs, signal);
+      const outcome = await this.#election.ping(epoch, timeoutMs, signal);
       if (outcome === 'answered') {
         missed = { nobody: 0, silent: 0 };
         this.#trustsPings = true;
@@ -61,18 +61,18 @@ export class Follower {
   }
 
   async #answersQuestion(epoch: number, leaseMs: number, signal: AbortSignal): Promise<boolean> {
-    const number = await this.#office.nextQuestion(epoch, signal);
-    await this.#office.note(epoch, `asked-${number}`, signal);
+    const number = await this.#election.nextQuestion(epoch, signal);
+    await this.#election.note(epoch, `asked-${number}`, signal);
     await sleep(leaseMs, signal);
-    return await this.#office.has(epoch, `alive-${number}`, signal);
+    return await this.#election.has(epoch, `alive-${number}`, signal);
   }
 }
 
 /** Answers the questions of followers, as the leader of an epoch, until the signal aborts. */
-export async function answerQuestions(office: Office, epoch: number, signal: AbortSignal): Promise<never> {
+export async function answerQuestions(election: Election, epoch: number, signal: AbortSignal): Promise<never> {
   for (let number = 1; ; number += 1) {
-    do await sleep(office.leaseMs / LOOKS_FOR_QUESTIONS_A_LEASE, signal);
-    while (!(await office.has(epoch, `asked-${number}`, signal)));
-    await office.note(epoch, `alive-${number}`, signal);
+    do await sleep(election.leaseMs / LOOKS_FOR_QUESTIONS_A_LEASE, signal);
+    while (!(await election.has(epoch, `asked-${number}`, signal)));
+    await election.note(epoch, `alive-${number}`, signal);
   }
 }

@@ -2,9 +2,9 @@ import type { Registers } from '../../index.ts';
 import { assertFunction, assertOptions, assertText, refuse } from '../arguments.ts';
 import { clientOf } from '../doubles.ts';
 import type { Term } from '../leader.ts';
+import { Election, LEASE_MS_MAX } from './election.ts';
 import { answerQuestions, Follower } from './follower.ts';
 import { Lease, waitOutEarlierTerms } from './lease.ts';
-import { LEASE_MS_MAX, Office } from './office.ts';
 import { link, never, race, sleep, withGrace } from './tasks.ts';
 
 /** A term of this process. */
@@ -29,12 +29,12 @@ type Work<Result> = (term: OwnTerm) => Result | Promise<Result>;
 const LEASE_MS = 15_000;
 const LEASE_MS_MIN = 100;
 /** Leaves room for the names below it. */
-const OFFICE_LENGTH_MAX = 200;
+const ELECTION_LENGTH_MAX = 200;
 /** The names that the platform and axios give the error of an aborted call. */
 const ABORT_NAMES: readonly unknown[] = ['AbortError', 'CanceledError'];
 
 /**
- * Campaigns for an office, also through outages, and runs the work whenever this process leads. If the term is lost,
+ * Campaigns for an election, also through outages, and runs the work whenever this process leads. If the term is lost,
  * the work's signal aborts; once the work has ended, its result or error is dropped and the campaign goes on. If the
  * work returns or throws by itself, this resigns and does the same.
  *
@@ -43,7 +43,7 @@ const ABORT_NAMES: readonly unknown[] = ['AbortError', 'CanceledError'];
  * @throws the reason of `options.signal`, after the work has ended and this has resigned.
  * @throws BadInputError for an invalid argument.
  * @throws RefusedError if NATS denies a permission (403), the connection is closed, or the registers are disposed of.
- * @throws RetiredError if the whole office is retired.
+ * @throws RetiredError if the whole election is retired.
  * @example
  * await lead(registers, 'billing', async ({ epoch, signal }) => {
  *   while (!signal.aborted) await sendNextInvoice(epoch, signal);
@@ -51,7 +51,7 @@ const ABORT_NAMES: readonly unknown[] = ['AbortError', 'CanceledError'];
  */
 export async function lead<Result>(
   registers: Registers,
-  office: string,
+  election: string,
   work: (term: OwnTerm) => Result | Promise<Result>,
   options: LeadOptions = {},
 ): Promise<Result> {
@@ -59,45 +59,45 @@ export async function lead<Result>(
   assertOptions(options);
   // A signal in the place of the options would never stop the work.
   if ('aborted' in options) refuse('The argument options', options, 'an object such as { signal }');
-  return await race(options.signal, (stop) => campaign(officeOf(registers, office, options), work, stop));
+  return await race(options.signal, (stop) => campaign(electionOf(registers, election, options), work, stop));
 }
 
-function officeOf(registers: Registers, name: string, { leaseMs = LEASE_MS }: LeadOptions): Office {
+function electionOf(registers: Registers, name: string, { leaseMs = LEASE_MS }: LeadOptions): Election {
   const client = Object(registers) === registers ? clientOf(registers) : undefined;
   if (client?.ping === undefined) refuse('The argument registers', registers, 'from createRegisters or stele/testing');
-  assertText('The name of the office', name);
-  if (name.length > OFFICE_LENGTH_MAX) refuse('The office', name, `at most ${OFFICE_LENGTH_MAX} characters long`);
+  assertText('The name of the election', name);
+  if (name.length > ELECTION_LENGTH_MAX) refuse('The election', name, `at most ${ELECTION_LENGTH_MAX} characters long`);
   if (!Number.isInteger(leaseMs) || leaseMs < LEASE_MS_MIN || leaseMs > LEASE_MS_MAX)
     refuse('The option leaseMs', leaseMs, `a whole number of milliseconds from ${LEASE_MS_MIN} to ${LEASE_MS_MAX}`);
-  return new Office(client.untyped(), name, leaseMs);
+  return new Election(client.untyped(), name, leaseMs);
 }
 
-async function campaign<Result>(office: Office, work: Work<Result>, stop: AbortSignal): Promise<Result> {
-  const follower = new Follower(office);
-  let epoch = await office.firstLook(stop);
+async function campaign<Result>(election: Election, work: Work<Result>, stop: AbortSignal): Promise<Result> {
+  const follower = new Follower(election);
+  let epoch = await election.firstLook(stop);
   // A candidate that may not use pings must not win an epoch. Nobody has epoch 0, so this only tries the permissions.
-  await office.ping(0, undefined, stop);
-  for (; ; epoch = await office.latestEpoch(epoch + 1, stop)) {
+  await election.ping(0, undefined, stop);
+  for (; ; epoch = await election.latestEpoch(epoch + 1, stop)) {
     if (epoch > 0) await follower.untilVacant(epoch, stop);
-    if (!(await runFor(office, epoch + 1, stop))) continue;
-    const lease = new Lease(office, epoch + 1);
-    const done = await serve(office, epoch + 1, lease, work, stop);
+    if (!(await runFor(election, epoch + 1, stop))) continue;
+    const lease = new Lease(election, epoch + 1);
+    const done = await serve(election, epoch + 1, lease, work, stop);
     if (done !== undefined) return done.result;
     if (lease.isDeposed) follower.distrustPings();
   }
 }
 
 /** Returns whether this candidate wins an epoch. It settles its write, since an abandoned one can still win. */
-function runFor(office: Office, epoch: number, stop: AbortSignal): Promise<boolean> {
+function runFor(election: Election, epoch: number, stop: AbortSignal): Promise<boolean> {
   stop.throwIfAborted();
   // The others may hear of a win before the winner does. But a loser that went on answering would hide a dead leader.
   const answerForALease = async (signal: AbortSignal) => {
-    const untilOver = (running: AbortSignal) => sleep(office.leaseMs, running);
-    await race(signal, untilOver, (running) => office.answerPings(epoch, running));
+    const untilOver = (running: AbortSignal) => sleep(election.leaseMs, running);
+    await race(signal, untilOver, (running) => election.answerPings(epoch, running));
     return await never(signal);
   };
-  const win = (signal: AbortSignal) => office.win(epoch, signal);
-  return withGrace(office.quickMs, stop, (signal) => race(signal, answerForALease, win));
+  const win = (signal: AbortSignal) => election.win(epoch, signal);
+  return withGrace(election.quickMs, stop, (signal) => race(signal, answerForALease, win));
 }
 
 /**
@@ -105,7 +105,7 @@ function runFor(office: Office, epoch: number, stop: AbortSignal): Promise<boole
  * @returns the result, if the work has returned by itself; undefined if the term is lost.
  */
 async function serve<Result>(
-  office: Office,
+  election: Election,
   epoch: number,
   lease: Lease,
   work: Work<Result>,
@@ -118,17 +118,17 @@ async function serve<Result>(
   let hasWaited = false;
   let isLeaving = true;
   const resign = (patience: AbortSignal) =>
-    hasWaited ? office.note(epoch, 'ended', patience) : endUnbegun(office, epoch, lease.wonMs, patience);
+    hasWaited ? election.note(epoch, 'ended', patience) : endUnbegun(election, epoch, lease.wonMs, patience);
   try {
-    lease.alongside((held) => office.answerPings(epoch, held));
+    lease.alongside((held) => election.answerPings(epoch, held));
     lease.alongside(() => lease.keepRenewing());
-    lease.alongside((held) => answerQuestions(office, epoch, held));
-    await waitOutEarlierTerms(office, epoch, lease.wonMs, signal);
+    lease.alongside((held) => answerQuestions(election, epoch, held));
+    await waitOutEarlierTerms(election, epoch, lease.wonMs, signal);
     hasWaited = true;
-    await office.noteIfQuick(epoch, 'began', signal);
+    await election.noteIfQuick(epoch, 'began', signal);
     await lease.renew(signal);
     signal.throwIfAborted();
-    const result = await work({ epoch, leader: office.candidate, signal });
+    const result = await work({ epoch, leader: election.candidate, signal });
     signal.throwIfAborted();
     return { result };
   } catch (error) {
@@ -139,21 +139,21 @@ async function serve<Result>(
     lease.release();
     for (const unlink of unlinks) unlink();
     // A leader that leaves waits for no outage, and a failure here must not hide the outcome of its work.
-    if (isLeaving) await withGrace(office.quickMs, AbortSignal.abort(), resign).catch(() => undefined);
-    else await withGrace(office.quickMs, stop, resign);
+    if (isLeaving) await withGrace(election.quickMs, AbortSignal.abort(), resign).catch(() => undefined);
+    else await withGrace(election.quickMs, stop, resign);
   }
 }
 
 /** Finishes the wait of a term and records its end, unless it is retired or a later term has begun meanwhile. */
-function endUnbegun(office: Office, epoch: number, wonMs: number, stop: AbortSignal): Promise<void> {
+function endUnbegun(election: Election, epoch: number, wonMs: number, stop: AbortSignal): Promise<void> {
   const end = async (signal: AbortSignal) => {
-    await waitOutEarlierTerms(office, epoch, wonMs, signal);
-    await office.note(epoch, 'ended', signal);
+    await waitOutEarlierTerms(election, epoch, wonMs, signal);
+    await election.note(epoch, 'ended', signal);
   };
   const untilNeedless = async (signal: AbortSignal) => {
-    while ((await office.leaseMsOf(epoch, signal)) !== undefined) {
-      if (await office.has(await office.latestEpoch(epoch + 1, signal), 'began', signal)) return;
-      await sleep(office.quickMs, signal);
+    while ((await election.leaseMsOf(epoch, signal)) !== undefined) {
+      if (await election.has(await election.latestEpoch(epoch + 1, signal), 'began', signal)) return;
+      await sleep(election.quickMs, signal);
     }
   };
   return race(stop, end, untilNeedless);

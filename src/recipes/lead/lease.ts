@@ -1,4 +1,4 @@
-import { LEASE_MS_MAX, type Office } from './office.ts';
+import { type Election, LEASE_MS_MAX } from './election.ts';
 import { race, sleep } from './tasks.ts';
 
 /*
@@ -24,7 +24,7 @@ const RENEWALS_A_LEASE_MIN = 5;
 
 /** The lease of one epoch, from the win until it is lost or released. */
 export class Lease {
-  readonly #office: Office;
+  readonly #election: Election;
   readonly #epoch: number;
   readonly #ending = new AbortController();
   readonly wonMs = performance.now();
@@ -35,8 +35,8 @@ export class Lease {
   /** Set if the lease has ended by an error that another try cannot mend. */
   failure: { readonly error: unknown } | undefined;
 
-  constructor(office: Office, epoch: number) {
-    this.#office = office;
+  constructor(election: Election, epoch: number) {
+    this.#election = election;
     this.#epoch = epoch;
     this.alongside(() => this.#watchClock());
   }
@@ -57,7 +57,7 @@ export class Lease {
 
   /** Renews the lease, or ends it if the next epoch is taken. */
   async renew(signal: AbortSignal): Promise<void> {
-    const sinceMs = await this.#office.emptySinceMs(this.#epoch + 1, signal);
+    const sinceMs = await this.#election.emptySinceMs(this.#epoch + 1, signal);
     if (this.leftMs() <= 0 || this.signal.aborted) return;
     this.isDeposed = sinceMs === undefined;
     if (sinceMs === undefined) this.#end('the next epoch has begun');
@@ -65,7 +65,7 @@ export class Lease {
   }
 
   async keepRenewing(): Promise<never> {
-    const everyMs = Math.min(RENEWAL_MS_MAX, this.#office.leaseMs / RENEWALS_A_LEASE_MIN);
+    const everyMs = Math.min(RENEWAL_MS_MAX, this.#election.leaseMs / RENEWALS_A_LEASE_MIN);
     for (;;) {
       await sleep(this.#sinceMs + everyMs - performance.now(), this.signal);
       await this.renew(this.signal);
@@ -74,7 +74,7 @@ export class Lease {
 
   /** Returns the time that is left for work, and ends the lease if there is none. After a pause, timers are late. */
   leftMs(): number {
-    const leftMs = this.#sinceMs + this.#office.leaseMs * WORKING_SHARE - performance.now();
+    const leftMs = this.#sinceMs + this.#election.leaseMs * WORKING_SHARE - performance.now();
     if (leftMs <= 0) this.#end('its lease could not be renewed in time');
     return leftMs;
   }
@@ -88,13 +88,15 @@ export class Lease {
   }
 
   #end(why: string): void {
-    this.#ending.abort(new DOMException(`Term ${this.#epoch} of ${this.#office.name} is over: ${why}.`, 'AbortError'));
+    this.#ending.abort(
+      new DOMException(`Term ${this.#epoch} of ${this.#election.name} is over: ${why}.`, 'AbortError'),
+    );
   }
 }
 
 /** Waits until the work of all terms before an epoch is over. The caller knew at `wonMs` that it had won. */
 export async function waitOutEarlierTerms(
-  office: Office,
+  election: Election,
   epoch: number,
   wonMs: number,
   stop: AbortSignal,
@@ -104,11 +106,11 @@ export async function waitOutEarlierTerms(
   const waitOutLeases = async (signal: AbortSignal) => {
     let longestMs = 0;
     for (let earlier = epoch - 1; earlier > 0 && leftMs(LEASE_MS_MAX) > 0; earlier -= 1) {
-      if (await office.has(earlier, 'ended', signal)) break;
-      longestMs = Math.max(longestMs, (await office.leaseMsOf(earlier, signal)) ?? LEASE_MS_MAX);
-      if (longestMs === LEASE_MS_MAX || (await office.has(earlier, 'began', signal))) break;
+      if (await election.has(earlier, 'ended', signal)) break;
+      longestMs = Math.max(longestMs, (await election.leaseMsOf(earlier, signal)) ?? LEASE_MS_MAX);
+      if (longestMs === LEASE_MS_MAX || (await election.has(earlier, 'began', signal))) break;
     }
     await sleep(leftMs(longestMs), signal);
   };
-  await race(stop, waitOutLeases, (signal) => office.untilEnded(epoch - 1, signal));
+  await race(stop, waitOutLeases, (signal) => election.untilEnded(epoch - 1, signal));
 }

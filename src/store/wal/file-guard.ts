@@ -8,7 +8,7 @@ import { logOf, PRIVATE_FILE, syncToDisk } from '../files.ts';
 import { isErrno } from '../sqlite/codes.ts';
 import type { Database } from '../sqlite/database.ts';
 import type { Scrubber } from '../sqlite/scrubber.ts';
-import { QuickLook } from './quick-look.ts';
+import { FastFileCheck } from './fast-file-check.ts';
 import { beginFreshLog, copyLog, verifyLog } from './verify-log.ts';
 
 /*
@@ -35,7 +35,7 @@ export class FileGuard {
   readonly #scrubber: Scrubber;
   readonly #file: string;
   readonly #log: string;
-  readonly #quick: QuickLook;
+  readonly #quick: FastFileCheck;
   readonly #openFile: BigIntStats | undefined;
   /** The open log, with the size that it was last seen to have. */
   #openLog: BigIntStats | undefined;
@@ -47,7 +47,7 @@ export class FileGuard {
     this.#scrubber = scrubber;
     this.#file = file;
     this.#log = logOf(file);
-    this.#quick = new QuickLook(this.#log);
+    this.#quick = new FastFileCheck(this.#log);
     this.#openFile = lstatSync(file, { bigint: true, throwIfNoEntry: false });
     this.#openLog = lstatSync(this.#log, { bigint: true, throwIfNoEntry: false });
   }

@@ -22,7 +22,7 @@ const EVENTS: Readonly<Record<string, (world: ErasureWorld, dice: Dice) => unkno
   'change all links': (world, dice) => setAll(world, dice.pick(REACHES)),
   restart: (world, dice) => world.start(dice.pick(MEMBERS)),
   'fall silent': (world, dice) => dice.chance(0.3) && world.silence(dice.pick(MEMBERS)),
-  'move the writes': (world, dice) => Object.assign(world, { inCharge: dice.pick(MEMBERS) }),
+  'move the writes': (world, dice) => Object.assign(world, { leadership: dice.pick(MEMBERS) }),
   'replace a member'(world, dice) {
     const member = dice.pick(MEMBERS);
     // The verdict assumes that some member which has seen the stream keeps its directory.

@@ -33,7 +33,7 @@ export class ErasureWorld {
   readonly clock = new ManualClock();
   readonly reach = new Map<string, Reach>();
   readonly disks = new Map<string, StreamPosition>();
-  inCharge = 'n1';
+  leadership = 'n1';
   stream: MemoryStream | undefined;
   hadStream = false;
   readonly #broker = new Broker(queueMicrotask);
@@ -83,7 +83,7 @@ export class ErasureWorld {
     const eraser = new StreamEraser({
       ...parts,
       overwrites: overwritesInMemory(),
-      isInCharge: () => this.inCharge === member,
+      isLeader: () => this.leadership === member,
     });
     const check = () => Promise.reject(new Error('No tool compares.'));
     lifetime.onEnd(
@@ -101,7 +101,7 @@ export class ErasureWorld {
 
   /** Decides a register after the member has looked for the stream, as its keeper does every few seconds. */
   async write(name: string): Promise<void> {
-    const adapter = this.#running.get(this.inCharge)?.adapter;
+    const adapter = this.#running.get(this.leadership)?.adapter;
     if (adapter === undefined || this.#store.retired.covers(name) || (this.hadStream && !this.stream)) return;
     const isLooked = await this.#finish(
       adapter.look().then(

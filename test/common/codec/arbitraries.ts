@@ -117,7 +117,7 @@ export const anyPeerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
   fc.record({
     type: fc.constant('region' as const),
     sender: credentials,
-    report: fc.record({ region: fc.option(token), isInCharge: fc.boolean(), isOpening: fc.boolean() }),
+    report: fc.record({ region: fc.option(token), isLeader: fc.boolean(), isOpening: fc.boolean() }),
   }),
   fc.record({
     type: fc.constant('pulled' as const),

@@ -96,8 +96,8 @@ test('messages about floors are, to the byte, those of version 6', async () => {
 });
 
 const ABOUT_REGIONS: readonly PeerMessage[] = [
-  { type: 'region', sender, report: { region: 'east', isInCharge: true, isOpening: false } },
-  { type: 'region', sender, report: { region: null, isInCharge: false, isOpening: false } },
+  { type: 'region', sender, report: { region: 'east', isLeader: true, isOpening: false } },
+  { type: 'region', sender, report: { region: null, isLeader: false, isOpening: false } },
   { type: 'pass', sender, writes: [{ name: 'a', proposal }] },
   {
     type: 'open',

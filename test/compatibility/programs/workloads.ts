@@ -101,17 +101,17 @@ export const WORKLOADS = {
   'elect and nextTerm': {
     ...FEW,
     run: ({ each, recipes, registers }) =>
-      each(async (office) => {
-        const term = await recipes.elect(registers, office, 'ann');
-        const next = recipes.nextTerm(registers, office, term, { timeoutMs: WAIT_MS });
-        await recipes.elect(registers, office, 'bob', await recipes.currentTerm(registers, office));
+      each(async (electionName) => {
+        const term = await recipes.elect(registers, electionName, 'ann');
+        const next = recipes.nextTerm(registers, electionName, term, { timeoutMs: WAIT_MS });
+        await recipes.elect(registers, electionName, 'bob', await recipes.currentTerm(registers, electionName));
         await next;
       }),
   },
   lead: {
     callsMax: [5, 5],
     run: ({ each, recipes, registers, work }) =>
-      each((office) => recipes.lead(registers, office, () => work().then(() => sleep(8_000)))),
+      each((electionName) => recipes.lead(registers, electionName, () => work().then(() => sleep(8_000)))),
   },
   runOnce: {
     ...FEW,

@@ -163,7 +163,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     tests: ['node/cluster/**/*'],
     without: [
       'node/cluster/presence',
-      'node/cluster/leadership/in-charge*',
+      'node/cluster/leadership/leadership*',
       'node/cluster/change/{behind,changes,slow-member,state-transfer}',
     ],
     files: {

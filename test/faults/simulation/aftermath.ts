@@ -1,8 +1,8 @@
 import type { Assembled } from './assemble.ts';
-import type { Charges } from './charges.ts';
 import { Client } from './client.ts';
 import { Dice } from './dice.ts';
 import { formatCall, isSame, type Seen } from './history/history.ts';
+import type { Leaders } from './leaders.ts';
 import { expectErasure } from './retirement/progress.ts';
 import { seenOf } from './votes.ts';
 
@@ -24,7 +24,7 @@ const AUDIT_MAX_MS = 60_000;
  */
 export async function expectRecovery(
   { world, hosts, stuck }: Assembled,
-  charges: Charges,
+  charges: Leaders,
   working: () => number,
 ): Promise<boolean> {
   const { timeline, roster, flag } = world;
@@ -32,7 +32,7 @@ export async function expectRecovery(
   await writeWhileHomeSeemsSlow(world);
   const recovered = await timeline.pass(
     timeline.nowMs + RECOVERY_MAX_MS,
-    () => working() === 0 && isServing() && stuck().length === 0 && charges.isHomeInCharge,
+    () => working() === 0 && isServing() && stuck().length === 0 && charges.isHomeLeader,
   );
   if (recovered) return true;
   const states = hosts.map(({ member: name, state, disk }) => {

@@ -114,7 +114,7 @@ export function assemble({ options, mistake, timeline, dice, newWitness, nemesis
       if (isAnswer) life.partner = from.address;
       knowledge.onHeard(life, from, message);
     },
-    onCharge: () => {
+    onLeadership: () => {
       if (hosts.filter(({ takesWrites }) => takesWrites).length > 1) world.count('two in charge');
     },
     onForgot: (life, genuine) => {

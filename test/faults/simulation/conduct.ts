@@ -128,7 +128,7 @@ export class Conduct {
     };
   }
 
-  /** A home opens registers: its store was asked for each, and held nothing, not so much as a promise in a stand-in's round. */
+  /** A home opens registers: its store was asked for each, and held nothing, not so much as a promise in an acting leader's round. */
   onOpening(life: Life, { writes }: Opening): void {
     const found = this.#foundUntouched.get(life);
     for (const { name } of writes) {

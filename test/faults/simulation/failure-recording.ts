@@ -17,7 +17,7 @@ const EVENTS_MAX = 5_000;
  */
 export async function writeFailure(run: Run, mistake?: Mistake): Promise<string> {
   const [recording, page] = await Promise.all([recordFailure(run, mistake), buildPage()]);
-  // The end of a script must not stand in one.
+  // The end of a script must not act as leader one.
   const lines = recording.replaceAll('<', '\\u003c');
   const file = join(tmpdir(), `stele-simulation-${run.options.seed}.html`);
   const script = `<script type="application/json" id="recording">${lines}</script>`;

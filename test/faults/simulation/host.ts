@@ -81,7 +81,7 @@ export class Host {
     return this.#takesWrites && this.life?.isAlive === true && this.life.hasService;
   }
 
-  /** Whether NATS hands it writes, as the member in charge or as that of a region. */
+  /** Whether NATS hands it writes, as the leader or as that of a region. */
   get getsWrites(): boolean {
     return (this.#takesWrites || this.#takesRegionWrites) && this.life?.isAlive === true && this.life.hasService;
   }
@@ -387,7 +387,7 @@ export class Host {
         if (event.opening.ballot.round > 0) this.#world.count('opening at a floor');
         return;
       case 'charge':
-        this.#onCharge(life, event.takesWrites);
+        this.#onLeadership(life, event.takesWrites);
         return;
       case 'trouble':
         trace.note(`${life} has trouble: ${event.what}`);
@@ -429,11 +429,11 @@ export class Host {
     if (!disk.isGenuine) this.#world.flagAdmitted(disk);
   }
 
-  #onCharge(life: Life, takesWrites: boolean): void {
+  #onLeadership(life: Life, takesWrites: boolean): void {
     this.#world.trace.note(`${life} ${takesWrites ? 'takes the writes' : 'leaves the writes to others'}`);
     this.#takesWrites = takesWrites;
-    this.#world.witness?.onCharge(this.address, takesWrites);
-    if (this.cluster === '') this.#world.onCharge();
+    this.#world.witness?.onLeadership(this.address, takesWrites);
+    if (this.cluster === '') this.#world.onLeadership();
   }
 
   #onClash(life: Life, isClash: boolean): void {

@@ -29,7 +29,7 @@ export class Nemesis {
     this.#repeat(faults.oldCopyMeanMs / 4, () => this.#dice.pick(this.#world.hosts).copyDisk());
     this.#repeat(faults.oldCopyMeanMs, () => this.#oldCopy());
     this.#repeat(faults.leaveMeanMs, () => this.#leave());
-    this.#repeat(faults.chargeSilenceMeanMs, () => this.#silenceCharges());
+    this.#repeat(faults.leadershipSilenceMeanMs, () => this.#silenceLeadership());
     this.#repeat(faults.homeAwayMeanMs, () => this.#sendHomeAway());
     this.#repeat(faults.deafHomeMeanMs, () => this.#deafenHome());
     this.#repeat(faults.changeMeanMs, () => this.#changeMembers());
@@ -46,7 +46,7 @@ export class Nemesis {
     this.#isOver = true;
     trace.note('the faults stop');
     network.heal();
-    network.silenceCharges(false);
+    network.silenceLeadership(false);
     for (const host of hosts) {
       host.resume();
       host.clearDamage();
@@ -133,15 +133,15 @@ export class Nemesis {
   }
 
   /** Nobody takes the writes until silence has told that the home is gone, or two do that do not know of each other. */
-  #silenceCharges(): void {
+  #silenceLeadership(): void {
     const { timeline, network, count, trace } = this.#world;
     count('charges lost for a while');
     trace.note('nobody hears who takes the writes');
-    network.silenceCharges(true);
+    network.silenceLeadership(true);
     if (this.#dice.chance(0.5)) this.#home.crash();
     timeline.plan(this.#dice.wait(1_000), () => {
       trace.note('members hear again who takes the writes');
-      network.silenceCharges(false);
+      network.silenceLeadership(false);
     });
   }
 

@@ -28,7 +28,7 @@ export class Network {
   /** Who listens for answers to what was asked of everyone, of each life. */
   readonly #listeners = new Map<string, Set<(answer: PeerMessage) => void>>();
   readonly #cut = new Set<string>();
-  #isChargeSilent = false;
+  #isLeadershipSilent = false;
 
   constructor(world: World, dice: Dice) {
     this.#world = world;
@@ -68,8 +68,8 @@ export class Network {
   }
 
   /** Whether all that members ask and say of who takes the writes is lost from now on. */
-  silenceCharges(isSilent: boolean): void {
-    this.#isChargeSilent = isSilent;
+  silenceLeadership(isSilent: boolean): void {
+    this.#isLeadershipSilent = isSilent;
   }
 
   /** The addresses that know that NATS denies them the messages of other members. */
@@ -221,7 +221,7 @@ export class Network {
           this.#trace(target.life, life.address, answer, why);
           passageBack?.onLost();
         };
-        if (this.#isChargeLost(answer)) {
+        if (this.#isLeadershipLost(answer)) {
           dropAnswer('lost');
           return;
         }
@@ -244,7 +244,7 @@ export class Network {
         world.onHeard(target.life, life, message, false);
       });
     };
-    const isLost = message.type === 'open' ? this.#isOpeningLost() : this.#isChargeLost(message);
+    const isLost = message.type === 'open' ? this.#isOpeningLost() : this.#isLeadershipLost(message);
     if (isLost) drop('lost');
     else this.#send(life.address, address, message, deliver, drop);
   }
@@ -262,8 +262,8 @@ export class Network {
     return true;
   }
 
-  #isChargeLost({ type }: Received): boolean {
-    return this.#isChargeSilent && (type === 'probe' || type === 'charge');
+  #isLeadershipLost({ type }: Received): boolean {
+    return this.#isLeadershipSilent && (type === 'probe' || type === 'charge');
   }
 
   #isPromiseLate(answer: Received): boolean {

@@ -39,7 +39,7 @@ export interface Faults {
   /** Of writes, those that go to any member, whether or not it takes writes: so that two are in charge at once. */
   readonly straysShare: number;
   /** For a while all that members ask and say of who takes the writes is lost; it may be the while in which the home is down. */
-  readonly chargeSilenceMeanMs: number;
+  readonly leadershipSilenceMeanMs: number;
   /** The home goes, and comes back while another member writes in its place. */
   readonly homeAwayMeanMs: number;
   /** How long it stays away then. */
@@ -133,7 +133,7 @@ export const NO_FAULTS: Faults = Object.freeze({
   hastyShare: 0,
   openingStrikeShare: 0,
   straysShare: 0,
-  chargeSilenceMeanMs: 0,
+  leadershipSilenceMeanMs: 0,
   homeAwayMeanMs: 0,
   homeAwayForMs: 1_500,
   deafHomeMeanMs: 0,
@@ -258,7 +258,7 @@ export function drawUnaimed(seed: number): Options {
       hastyShare: share(0.05, 0.5),
       openingStrikeShare: share(0.002, 0.05),
       straysShare: lateShare(0.02, 1),
-      chargeSilenceMeanMs: lateShare(500, 5_000),
+      leadershipSilenceMeanMs: lateShare(500, 5_000),
       homeAwayMeanMs: lateShare(1_000, 8_000),
       homeAwayForMs: homes.pick([1_500, 8_000]),
       deafHomeMeanMs: lateShare(500, 5_000),
@@ -325,22 +325,22 @@ function drawSettings(dice: Dice): Settings {
     decisionsBytesMax: maybe(300 + dice.below(1_500), shipped.decisionsBytesMax),
     operationTimeoutMs: maybe(300 + dice.below(3_000), shipped.operationTimeoutMs),
     phaseTimeoutMs: maybe(20 + dice.below(400), shipped.phaseTimeoutMs),
-    ...drawChargeSettings(dice),
+    ...drawLeadershipSettings(dice),
     fullBatchesInFlightMax: maybe(1 + dice.below(5), shipped.fullBatchesInFlightMax),
     gatherDelayMs: maybe(1 + dice.below(30), shipped.gatherDelayMs),
     newsDelayMs: maybe(1 + dice.below(1_000), shipped.newsDelayMs),
   };
 }
 
-/** The smallest are shorter than what a message takes: who stands in is then wrong as often as not. */
-function drawChargeSettings(dice: Dice): Pick<Settings, 'chargeSilentMs' | 'probeDelayMs'> {
+/** The smallest are shorter than what a message takes: who acts as leader is then wrong as often as not. */
+function drawLeadershipSettings(dice: Dice): Pick<Settings, 'chargeSilentMs' | 'probeDelayMs'> {
   const { chargeSilentMs: silentMs, probeDelayMs: delayMs } = DEFAULT_SETTINGS;
   if (!dice.chance(0.3)) return { chargeSilentMs: silentMs, probeDelayMs: delayMs };
   const chargeSilentMs = 20 + dice.below(500);
   return { chargeSilentMs, probeDelayMs: chargeSilentMs * dice.between(0.2, 0.8) };
 }
 
-/** Half of the clusters draw when a stand-in raises the floor; the others keep the default, or never raise it. */
+/** Half of the clusters draw when an acting leader raises the floor; the others keep the default, or never raise it. */
 function drawHomeAwayMs(dice: Dice): number {
   if (dice.chance(0.5)) return Math.round(logBetween(dice, 100, 8_000));
   return dice.chance(0.2) ? 0 : DEFAULT_SETTINGS.homeAwayMs;

@@ -167,7 +167,7 @@ test('a member that no majority answers leaves its region to the others, and tak
   });
 });
 
-test('in one region, only the member in charge gets writes, and none is passed', async () => {
+test('in one region, only the leader gets writes, and none is passed', async () => {
   await measure({ ...REGIONS, regions: 1 }, async (scene) => {
     await scene.pass(2_000);
     const passes = scene.hold({ kind: ['pass', 'vote'] });

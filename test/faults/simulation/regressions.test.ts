@@ -9,7 +9,7 @@ import { measure } from './stage.ts';
 const { chargeSilentMs, peerSilentMs } = DEFAULT_SETTINGS;
 const takersOf = ({ world }: Scene) => world.hosts.flatMap(({ member, takesWrites }) => (takesWrites ? member : []));
 
-async function expectStandInWithin(scene: Scene, withinMs: number): Promise<void> {
+async function expectActingLeaderWithin(scene: Scene, withinMs: number): Promise<void> {
   await scene.pass(1_000);
   expect(takersOf(scene)).toEqual(['n1']);
   scene.host('n1').pause();
@@ -23,10 +23,10 @@ test('a home that was gone for long does not count as slow afterwards', () =>
     await scene.pass(20_000);
     expect(takersOf(scene)).toEqual(['n2']);
     await scene.restart('n1');
-    await expectStandInWithin(scene, 2 * chargeSilentMs);
+    await expectActingLeaderWithin(scene, 2 * chargeSilentMs);
   }));
 
-test('a member that was suspended while the home answered still stands in within seconds', () =>
+test('a member that was suspended while the home answered still acts as leader within seconds', () =>
   measure({}, async (scene) => {
     const answers = scene.hold({ from: 'n1', to: 'n2', kind: 'charge' });
     await scene.untilMatched(answers);
@@ -35,7 +35,7 @@ test('a member that was suspended while the home answered still stands in within
     answers.end();
     await scene.pass(30_000);
     scene.host('n2').resume();
-    await expectStandInWithin(scene, peerSilentMs + chargeSilentMs);
+    await expectActingLeaderWithin(scene, peerSilentMs + chargeSilentMs);
   }));
 
 test('members that are far apart join again after all have restarted on sealed stores', () =>

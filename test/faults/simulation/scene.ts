@@ -3,13 +3,13 @@ import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import type { MembershipChange } from '../../../src/protocol/epochs.ts';
 import { audit, expectNoLag, expectRecovery } from './aftermath.ts';
 import { type Assembled, assemble } from './assemble.ts';
-import { Charges } from './charges.ts';
 import { Client } from './client.ts';
 import type { Dice } from './dice.ts';
 import { checkHistory } from './history/check.ts';
 import type { Listing, Rule, WriteCall } from './history/history.ts';
 import { Host } from './host.ts';
 import type { Interception, Match } from './interceptor.ts';
+import { Leaders } from './leaders.ts';
 import { Lister } from './lister.ts';
 import { MajorityJudge } from './majority.ts';
 import { NO_FAULTS, type Options } from './options.ts';
@@ -65,7 +65,7 @@ export async function play(
   const scene = new Scene(assembled, dice.fork());
   await scenario(scene);
   scene.mend();
-  if (violations.length === 0) await expectRecovery(assembled, new Charges(assembled.world), () => 0);
+  if (violations.length === 0) await expectRecovery(assembled, new Leaders(assembled.world), () => 0);
   if (violations.length === 0) await expectNoLag(assembled);
   if (violations.length === 0) await audit(assembled, dice);
   const retirements = assembled.world.rulesJudge.requests;
@@ -124,7 +124,7 @@ export class Scene {
     return this.until(() => members.every((member) => isThere(this.host(member))));
   }
 
-  /** Sends a write to a member, whether or not it is in charge. */
+  /** Sends a write to a member, whether or not it is the leader. */
   beginWrite(member: string, register: string, value: string, opId = value): Promise<WriteCall> {
     return this.#client.write(this.host(member), register, { opId, value }, this.#patienceMs);
   }

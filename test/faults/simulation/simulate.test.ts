@@ -42,8 +42,8 @@ describe('simulated clusters keep every promise', () => {
     const options = drawOptions(3);
     const run = await simulate({ ...options, faults: NO_FAULTS });
     expect([...explain(run)]).toEqual([]);
-    // As members start one after the other, one may stand in until the home has said that it serves.
-    // The drill after the faults takes the home away, so a stand-in may raise the floor.
+    // As members start one after the other, one may act as leader until the home has said that it serves.
+    // The drill after the faults takes the home away, so an acting leader may raise the floor.
     const expected = ['two in charge', 'opening at a floor'];
     expect([...run.faults.keys()].filter((fault) => !expected.includes(fault))).toEqual([]);
     const late = run.calls.filter(({ outcome, invokedAt }) => outcome === 'unknown' && invokedAt > options.clients * 4);

@@ -1,11 +1,11 @@
 import { audit, expectNoLag, expectRecovery } from './aftermath.ts';
 import { Aim, type AnyPoint, type Points } from './aim.ts';
 import { type Assembled, assemble } from './assemble.ts';
-import { Charges } from './charges.ts';
 import { Client } from './client.ts';
 import { Dice } from './dice.ts';
 import { checkHistory } from './history/check.ts';
 import type { Call, Listing, Violation } from './history/history.ts';
+import { Leaders } from './leaders.ts';
 import type { Life } from './life.ts';
 import { Lister, PAGE_PAUSE_MAX_MS } from './lister.ts';
 import { Nemesis } from './nemesis.ts';
@@ -67,7 +67,7 @@ export async function simulate(
   const nemesis = new Nemesis(world, dice.fork());
   nemesis.start();
   const aim = new Aim(world, new Dice(options.seed ^ 0xa14), nemesis.operator);
-  const charges = new Charges(world);
+  const charges = new Leaders(world);
   const ofRetirement = new Dice(options.seed ^ 0x4e7);
   const operator = new Operator(world, ofRetirement.fork());
   operator.start();

@@ -77,8 +77,8 @@ function entriesOf(subject: Received | readonly Change[]): { name?: string; text
     case 'pass':
       return subject.writes.map((write) => entryOf(write, 'pass'));
     case 'region': {
-      const { region, isInCharge, isOpening } = subject.report;
-      return [{ text: `region ${region}${isInCharge ? ', in charge' : ''}${isOpening ? ', opening' : ''}` }];
+      const { region, isLeader, isOpening } = subject.report;
+      return [{ text: `region ${region}${isLeader ? ', in charge' : ''}${isOpening ? ', opening' : ''}` }];
     }
     case 'pull':
       return [{ text: `pull after commit ${subject.after.commit}` }];

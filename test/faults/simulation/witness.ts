@@ -25,7 +25,7 @@ export interface Witness {
   onEntered(epoch: number, members: readonly string[]): void;
   /** `down`: its process has ended, whatever way. */
   onState(address: string, state: MemberState | 'down' | 'paused', reason?: string): void;
-  onCharge(address: string, takesWrites: boolean): void;
+  onLeadership(address: string, takesWrites: boolean): void;
   /** Nothing gets from the first to the second any more, nor back unless `isOneWay`. */
   onCut(from: readonly string[], to: readonly string[], isOneWay: boolean): void;
   onHealed(): void;

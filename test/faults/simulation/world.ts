@@ -95,7 +95,7 @@ export interface World {
   /** A member took in a message of another. */
   onHeard(life: Life, from: Life, message: Received, isAnswer: boolean): void;
   /** A member of the cluster under test takes the clients' writes from now on, or no longer does. */
-  onCharge(): void;
+  onLeadership(): void;
   /** A life ended without having closed its store. */
   onForgot(life: Life, genuine: Disk): void;
   /** A life ended in order. */

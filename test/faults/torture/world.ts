@@ -13,7 +13,7 @@ import type { Counts, Log } from './log.ts';
 import type { NatsServers } from './nats.ts';
 import { REGIONAL_WRITES, wrongTakersAmong } from './regions.ts';
 
-const FIRST_IN_CHARGE = 'once faults stop, exactly one member takes the writes: the first that may run';
+const FIRST_LEADER = 'once faults stop, exactly one member takes the writes: the first that may run';
 
 /** One process's wires, one to each NATS server of its region. */
 export interface Wires {
@@ -146,7 +146,7 @@ export class World {
   }
 
   /**
-   * Waits until every host that may run serves in the latest epoch, the first of its members that may is in charge of the writes,
+   * Waits until every host that may run serves in the latest epoch, the first of its members that may is the leader,
    * and those in other regions take their region's; a violation where that is not so.
    */
   async untilServing(): Promise<void> {
@@ -169,11 +169,11 @@ export class World {
     }
   }
 
-  /** Checks who takes writes: one member is in charge, and those of other regions subscribe beside it. */
+  /** Checks who takes writes: one member is the leader, and those of other regions subscribe beside it. */
   #problemWithWrites(statuses: readonly MemberStatus[], wanted: readonly Host[]): Problem | undefined {
-    const inCharge = statuses.filter(({ takesWrites }) => takesWrites).map(({ member }) => member);
+    const leadership = statuses.filter(({ takesWrites }) => takesWrites).map(({ member }) => member);
     const first = statuses[0]?.members.find((member) => wanted.some(({ id }) => id === member));
-    if (inCharge.length !== 1 || inCharge[0] !== first) return [FIRST_IN_CHARGE, `${inCharge} in place of ${first}`];
+    if (leadership.length !== 1 || leadership[0] !== first) return [FIRST_LEADER, `${leadership} in place of ${first}`];
     const wrong = wrongTakersAmong(statuses, this.options.servers.gateways !== undefined);
     return wrong.length === 0 ? undefined : [REGIONAL_WRITES, wrong.join('; ')];
   }

@@ -40,7 +40,7 @@ function world() {
 
 const nextTurn = () => new Promise((resolve) => setImmediate(resolve));
 
-test('a flood is handled in order, a portion in each turn of the event loop', async () => {
+test('a flood is handled in order, a time slice in each turn of the event loop', async () => {
   const { handled, take } = world();
   for (let request = 1; request <= 8; request += 1) take(request);
   expect(handled.join('')).toBe('123');
@@ -51,7 +51,7 @@ test('a flood is handled in order, a portion in each turn of the event loop', as
   expect(handled.join('')).toBe('123456789');
 });
 
-test('requests that only move to another queue take no part of a portion', () => {
+test('requests that only move to another queue take no part of a time slice', () => {
   const { handled, take } = world();
   for (let request = 1; request <= 8; request += 1) take('held');
   expect(handled).toHaveLength(8);
@@ -90,7 +90,7 @@ test('what has waited for a second is refused, and what came later is handled', 
   expect(handled.join(' ')).toBe('a b c new');
 });
 
-test('refusing old requests leaves the whole portion to the others', async () => {
+test('refusing old requests leaves the whole time slice to the others', async () => {
   const { handled, refused, take, pass } = world();
   for (let request = 0; request < 3 + 10; request += 1) take('old');
   pass(1_001);

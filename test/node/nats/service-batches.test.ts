@@ -164,7 +164,7 @@ describe('a JSON array on the subject of a batch', () => {
   });
 });
 
-test('batches of writes are taken by the member in charge alone, those of reads by any', async () => {
+test('batches of writes are taken by the leader alone, those of reads by any', async () => {
   await world.takeWrites(false);
   const frame = encodeEntries([entry('o.1', 'a')]);
   await expect(world.request('register.batch.write.o', frame)).rejects.toMatchObject({ code: '503' });

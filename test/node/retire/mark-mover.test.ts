@@ -5,7 +5,7 @@ import { world as logWorld } from './rule-log-world.ts';
 const YEAR_MS = 365 * 86_400_000;
 const KEEP = { kind: 'keep', name: 'a.b', keepMs: 5_000 } as const;
 
-/** The member in charge of a mark at 0, while all clocks are a year ahead. */
+/** The leader of a mark at 0, while all clocks are a year ahead. */
 async function world() {
   const { context, stores, clock, log } = logWorld();
   for (const one of stores) one.timeMs = YEAR_MS;

@@ -98,7 +98,7 @@ describe('a mark with a keep', () => {
     expect(cluster.clock.now() - markMs()).toBeGreaterThanOrEqual(10_000);
   });
 
-  test('moves although the clock of the member in charge is far behind', async () => {
+  test('moves although the clock of the leader is far behind', async () => {
     cluster.skewsMs.set('n1', -YEAR_MS);
     await cluster.clock.pass(20_000);
     expect(cluster.clock.now() - markMs()).toBeLessThan(11_500);

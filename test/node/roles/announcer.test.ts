@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { REPEATED, type Stamp } from '../../../src/common/contract/announcement-stamp.ts';
+import { REPEATED, type SequenceHeader } from '../../../src/common/contract/sequence-header.ts';
 import { Announcer, type AnnouncerParts } from '../../../src/node/roles/announcer/announcer.ts';
 import type { Decide } from '../../../src/protocol/messages.ts';
 import { contextOf } from '../../support/member/context.ts';
@@ -17,7 +17,7 @@ const decide = (name: string, value = 'v', ballot = '0/n1/1'): Decide => ({
 async function world(first: Partial<Status> = {}) {
   const { context, clock, store } = contextOf({ self: 'n2' });
   const status: Status = { epoch: 0, behindMs: 0, peers: [], ...first };
-  const stamps: Stamp[] = [];
+  const sequencer: SequenceHeader[] = [];
   const published: string[] = [];
   const facts = { hasAllRules: true, oldVotes: [''] };
   const announcer = new Announcer({
@@ -26,9 +26,9 @@ async function world(first: Partial<Status> = {}) {
     isSpread: () => status.region !== undefined,
     hasAllRules: async () => facts.hasAllRules,
     isOldVote: (name) => facts.oldVotes.includes(name),
-    publish: (name, _, stamp) => {
-      stamps.push(stamp);
-      published.push(stamp.number === REPEATED ? `loss on ${name}` : name);
+    publish: (name, _, sequenceHeader) => {
+      sequencer.push(sequenceHeader);
+      published.push(sequenceHeader.number === REPEATED ? `loss on ${name}` : name);
     },
   });
   void announcer.run(context.lifetime);
@@ -39,14 +39,14 @@ async function world(first: Partial<Status> = {}) {
     return published.splice(0);
   };
   await during(1_000);
-  return { announcer, during, stamps, store, facts };
+  return { announcer, during, sequencer, store, facts };
 }
 
 test('chosen values are announced at once, and numbered within their family', async () => {
-  const { announcer, during, stamps } = await world();
+  const { announcer, during, sequencer } = await world();
   announcer.onChosen(['a.1', 'b.1', '_retired.1', 'a.2', 'a.2.x'].map((name) => decide(name)));
   expect(await during(0)).toEqual(['a.1', 'b.1', 'a.2', 'a.2.x']);
-  expect(stamps).toMatchObject([1, 1, 2, 1].map((number) => ({ number, suspectedMs: undefined })));
+  expect(sequencer).toMatchObject([1, 1, 2, 1].map((number) => ({ number, suspectedMs: undefined })));
 });
 
 describe('a found decision', () => {
@@ -193,36 +193,36 @@ test('in regions, the latest chosen values are announced again after a reconnect
   expect(await during(10_000)).toEqual(['a.3', 'a.2']);
 });
 
-test('in regions, the restart of a member shows in later stamps', async () => {
-  const { announcer, during, stamps } = await world({ region: 'west' });
+test('in regions, the restart of a member shows in later sequence headers', async () => {
+  const { announcer, during, sequencer } = await world({ region: 'west' });
   await during(1_000, { peers: [{ member: 'n1', up: true, incarnation: 2, silentMs: 0 }] });
   announcer.onChosen([decide('a')]);
-  expect(stamps).toMatchObject([{ suspectedMs: 500 }]);
+  expect(sequencer).toMatchObject([{ suspectedMs: 500 }]);
 });
 
 test.each([
   { region: undefined, suspectedMs: undefined },
   { region: 'west', suspectedMs: 2_000 },
-])('in region $region, later stamps date a reconnect at $suspectedMs ms', async ({ region, suspectedMs }) => {
-  const { announcer, during, stamps, store } = await world({ region });
+])('in region $region, later sequence headers date a reconnect at $suspectedMs ms', async ({ region, suspectedMs }) => {
+  const { announcer, during, sequencer, store } = await world({ region });
   Object.defineProperty(store, 'registers', { value: 1 });
   announcer.onReconnect();
   await during(2_000);
   announcer.onChosen([decide('a')]);
-  expect(stamps).toMatchObject([{ suspectedMs }]);
+  expect(sequencer).toMatchObject([{ suspectedMs }]);
 });
 
 test.each([
   { cluster: 'an empty cluster does not show', registers: 0, ages: [undefined, undefined, undefined] },
   { cluster: 'a used cluster shows after the handover', registers: 1, ages: [undefined, 2_000, 3_000] },
-])('in later stamps, taking the writes of $cluster', async ({ registers, ages }) => {
-  const { announcer, during, stamps, store } = await world();
+])('in later sequence headers, taking the writes of $cluster', async ({ registers, ages }) => {
+  const { announcer, during, sequencer, store } = await world();
   Object.defineProperty(store, 'registers', { value: registers });
   announcer.onTakeOver();
   for (const name of ['a', 'b', 'c']) {
     await during(1_000);
     announcer.onChosen([decide(name)]);
   }
-  expect(stamps.map(({ suspectedMs }) => suspectedMs)).toEqual(ages);
-  expect(stamps[2]?.series).toBe(stamps[1]?.series);
+  expect(sequencer.map(({ suspectedMs }) => suspectedMs)).toEqual(ages);
+  expect(sequencer[2]?.series).toBe(sequencer[1]?.series);
 });

@@ -11,7 +11,7 @@ import { openingOf } from './messenger-world.ts';
 const sender = processOf('n1');
 const peers = { trusts: ({ session }: Credentials) => session !== sessionOf('of-a-stranger') };
 
-const REPORT = { region: null, isInCharge: false, isOpening: false };
+const REPORT = { region: null, isLeader: false, isOpening: false };
 const QUESTIONS = [
   [{ type: 'requests', sender, requests: [] }, 'replies'],
   [{ type: 'open', sender, opening: openingOf('r'), awaited: [] }, 'opened'],

@@ -1,7 +1,7 @@
 import type { WriteResult } from '../../../src/common/contract/outcomes.ts';
 import type { PeerMessage } from '../../../src/common/ports.ts';
 import type { Reconfiguration } from '../../../src/node/cluster/change/reconfiguration.ts';
-import { InCharge } from '../../../src/node/cluster/leadership/in-charge.ts';
+import { Leadership } from '../../../src/node/cluster/leadership/leadership.ts';
 import { SlowHome } from '../../../src/node/cluster/leadership/slow-home.ts';
 import { Peers } from '../../../src/node/cluster/peers.ts';
 import { PrefixWatch } from '../../../src/node/cluster/presence.ts';
@@ -65,13 +65,13 @@ export function world({
   }
   /** What is said of who takes the writes. */
   const charges: PeerMessage[] = [];
-  class Hearing extends InCharge {
+  class Hearing extends Leadership {
     override hear(message: PeerMessage): void {
       charges.push(message);
     }
   }
   const acceptor = new Asked(context, learner);
-  const inCharge = new Hearing(context, members, peers, { canServe: true });
+  const leadership = new Hearing(context, members, peers, { canServe: true });
   const journal = new JournalPages(context, acceptor);
   const reconfiguration = undefined as unknown as Reconfiguration;
   const messenger = new Messenger(context, peers, acceptor);
@@ -89,7 +89,7 @@ export function world({
     learner,
     messenger,
     requests,
-    inCharge,
+    leadership,
     slowHome: new SlowHome(context),
     regions,
     journal,

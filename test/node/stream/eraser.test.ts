@@ -36,7 +36,7 @@ class World extends FakeErasableStream {
     overwrites: overwritesInMemory(),
     clock: this.clock,
     lifetime: this.lifetime,
-    isInCharge: () => true,
+    isLeader: () => true,
     onUnexplainedGaps: () => {
       this.counts.gaps += 1;
     },

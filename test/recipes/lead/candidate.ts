@@ -40,7 +40,12 @@ export class Candidate {
     this.#stopMs = stopMs ?? 0.049 * this.leaseMs - 1;
     const options = { leaseMs, signal: this.#shutdown.signal };
     const campaign = async () =>
-      await election.lead(createRegisters(await nats.connect()), election.office, (term) => this.#work(term), options);
+      await election.lead(
+        createRegisters(await nats.connect()),
+        election.electionName,
+        (term) => this.#work(term),
+        options,
+      );
     const settle = (outcome: unknown) => {
       if (!this.#outcomes.has(outcome)) election.flag(SETTLES, `${name}: ${Object(outcome).stack ?? outcome}`);
       this.kill();

@@ -17,10 +17,10 @@ interface Play {
 
 const RUN_MS_MAX = 600_000;
 
-/** Candidates for one office, with the shipped client, service and members, on a simulated NATS and virtual time. */
+/** Candidates for one election, with the shipped client, service and members, on a simulated NATS and virtual time. */
 export class Election {
   readonly world: ServiceWorld;
-  readonly office: string;
+  readonly electionName: string;
   readonly lead: typeof lead;
   readonly stints: Stint[] = [];
   readonly violations: Violation[] = [];
@@ -61,7 +61,7 @@ export class Election {
       return this.pingCuts > 0 && /^register\.ping\..*epoch-\d+$/.test(subject) ? [] : subscribers;
     };
     this.world = new ServiceWorld(seed, { route }, play.hasRegions ?? false, true);
-    this.office = this.world.registers.prefix;
+    this.electionName = this.world.registers.prefix;
     this.lead = play.lead ?? lead;
   }
 
@@ -88,13 +88,15 @@ export class Election {
   }
 
   async latestEpoch(): Promise<number> {
-    return (await this.operate((registers) => currentTerm(registers, this.office)))?.epoch ?? 0;
+    return (await this.operate((registers) => currentTerm(registers, this.electionName)))?.epoch ?? 0;
   }
 
   /** Begins a term with `elect`, for a process that does no work and answers no pings. */
   async electStranger(): Promise<void> {
-    const { office } = this;
-    await this.operate(async (registers) => elect(registers, office, 'stranger', await currentTerm(registers, office)));
+    const { electionName } = this;
+    await this.operate(async (registers) =>
+      elect(registers, electionName, 'stranger', await currentTerm(registers, electionName)),
+    );
   }
 
   /** Requires that the work of an epoch above `after` has begun within a time. */

@@ -107,7 +107,7 @@ test('a signal that has aborted starts nothing, and one that aborts in an outage
   expect(await campaign(registers, 'billing').stop()).toMatchObject({ name: 'AbortError' });
 });
 
-test('many offices share the listeners of one signal, and all end with it', async () => {
+test('many elections share the listeners of one signal, and all end with it', async () => {
   const shutdown = new AbortController();
   const { signal } = shutdown;
   const work = vi.fn((term: OwnTerm) => once(term.signal, 'abort'));
@@ -214,7 +214,7 @@ test.each([
   expect(leader.terms[0]?.signal.aborted).toBe(true);
 });
 
-test('a winner that still waits throws too when the office is retired', async () => {
+test('a winner that still waits throws too when the election is retired', async () => {
   const term = await elect(registers, 'billing', 'web-1');
   const onEnd = vi.fn();
   void campaign(registers, 'billing', LONG_MS).ended.then(onEnd);

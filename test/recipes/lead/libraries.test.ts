@@ -42,8 +42,8 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-let offices = 0;
-const newOffice = () => `office-${++offices}`;
+let electionNames = 0;
+const newElectionName = () => `office-${++electionNames}`;
 
 describe.each([
   ['nats', connect],
@@ -70,14 +70,14 @@ describe.each([
   });
 
   test('a successor follows a resignation, and the closing of a connection', async () => {
-    const office = newOffice();
+    const electionName = newElectionName();
     const [one, two, three] = [await open(), await open(), await open()];
-    const first = campaign(one.registers, office, 60_000);
+    const first = campaign(one.registers, electionName, 60_000);
     await expect.poll(first.epochs).toEqual([1]);
-    const second = campaign(two.registers, office, 2_000);
+    const second = campaign(two.registers, electionName, 2_000);
     await first.stop();
     await expect.poll(second.epochs).toContain(2);
-    const third = campaign(three.registers, office);
+    const third = campaign(three.registers, electionName);
     await two.connection.close();
     expect(await second.ended).toMatchObject({ status: 503, message: expect.stringContaining('closed') });
     expect(second.terms.at(-1)?.signal.aborted).toBe(true);
@@ -87,20 +87,20 @@ describe.each([
   test.each(LACKING.map((row, at) => [...row, `lacking${at}`] as const))(
     'a user that may not %s to %s is told so, and wins no epoch',
     async (_operation, _subject, words, user) => {
-      const office = newOffice();
-      await expect(lead((await open(user)).registers, office, () => undefined)).rejects.toThrow(words);
-      expect(await currentTerm((await open()).registers, office)).toBeUndefined();
+      const electionName = newElectionName();
+      await expect(lead((await open(user)).registers, electionName, () => undefined)).rejects.toThrow(words);
+      expect(await currentTerm((await open()).registers, electionName)).toBeUndefined();
     },
   );
 
   test('a leader that loses the permission to answer pings ends its work, resigns and says why', async () => {
-    const office = newOffice();
+    const electionName = newElectionName();
     await cluster.reloadNats(configWith(userLine('demoted')));
-    const leader = campaign((await open('demoted')).registers, office, 60_000);
+    const leader = campaign((await open('demoted')).registers, electionName, 60_000);
     await expect.poll(leader.epochs).toEqual([1]);
     await cluster.reloadNats(configWith(userLine('demoted', 'subscribe', 'register.ping.>')));
     expect(await leader.ended).toMatchObject({ status: 403, message: expect.stringContaining('register.ping.') });
-    expect(await (await open()).registers.find(`${office}.epoch-1.ended`)).toBeDefined();
+    expect(await (await open()).registers.find(`${electionName}.epoch-1.ended`)).toBeDefined();
   });
 });
 

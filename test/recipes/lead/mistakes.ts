@@ -28,7 +28,7 @@ export const MISTAKES: readonly Mistake[] = [
     seed: 3,
     scene: 'the answers to a leader are slow',
     property: NO_OVERLAP,
-    edit: ['office.ts', '? beforeMs :', '? performance.now() :'],
+    edit: ['election.ts', '? beforeMs :', '? performance.now() :'],
   },
   {
     name: 'a leader that works until it hears of its successor',
@@ -47,7 +47,7 @@ export const MISTAKES: readonly Mistake[] = [
     scene: 'the next epoch is retired',
     property: NO_OVERLAP,
     edit: [
-      'office.ts',
+      'election.ts',
       'persist(read, signal).catch(ignoreRetired)',
       'persist(read, signal).catch(() => performance.now())',
     ],
@@ -91,7 +91,7 @@ export const MISTAKES: readonly Mistake[] = [
     scene: 'elect begins a term while a winner waits',
     property: NO_OVERLAP,
     edit: [
-      'office.ts',
+      'election.ts',
       'Promise<boolean> {\n    return (await this.#find(',
       "Promise<boolean> { if (note === 'began' && (await this.#registers.read(this.#nameOf(epoch))) === 'stranger') return true; return (await this.#find(",
     ],
@@ -107,7 +107,7 @@ export const MISTAKES: readonly Mistake[] = [
     scene: 'the answers to two candidates are lost',
     property: EPOCHS_RISE,
     edit: [
-      'office.ts',
+      'election.ts',
       '(await persist(write, signal).catch(ignoreRetired))',
       "(await write().catch(() => ({ outcome: 'won' })))",
     ],
@@ -117,7 +117,7 @@ export const MISTAKES: readonly Mistake[] = [
     scene: 'the answers to two candidates are lost',
     property: SOMEBODY_LEADS,
     edit: [
-      'office.ts',
+      'election.ts',
       '(await persist(write, signal).catch(ignoreRetired))',
       '(await write().catch(() => undefined))',
     ],
@@ -142,7 +142,7 @@ export const MISTAKES: readonly Mistake[] = [
     name: 'a candidate that gives up in an outage',
     scene: 'the majority is lost for two leases',
     property: SETTLES,
-    edit: ['office.ts', 'await sleep(RETRY_MS, signal);', "throw new Error('given up');"],
+    edit: ['election.ts', 'await sleep(RETRY_MS, signal);', "throw new Error('given up');"],
   },
   {
     name: 'a candidate that abandons its write when it leaves',

@@ -13,7 +13,7 @@ import { SETTLES, SOMEBODY_LEADS, type Stint, type Violation, violationsIn } fro
 
 /* The judge of the simulation, for processes with a real NATS server and real members. Their clocks do not drift. */
 
-const OFFICE = 'billing';
+const ELECTION_NAME = 'billing';
 const LEASES_MS = [1_000, 2_000];
 /** It allows for a busy machine. The simulation and the benchmark check the times of the manual. */
 const SUCCESSOR_WITHIN_MS = 60_000;
@@ -35,7 +35,12 @@ class CandidateProcess {
   #killedMs = Infinity;
 
   constructor(wire: Wire, leaseMs: number) {
-    const args = [...nodeArguments(join(import.meta.dirname, 'children/candidate.ts')), wire.url, OFFICE, `${leaseMs}`];
+    const args = [
+      ...nodeArguments(join(import.meta.dirname, 'children/candidate.ts')),
+      wire.url,
+      ELECTION_NAME,
+      `${leaseMs}`,
+    ];
     this.wire = wire;
     this.leaseMs = leaseMs;
     this.#child = startChild(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
@@ -111,7 +116,7 @@ const FAULTS: Readonly<Record<string, (stage: Stage) => Promise<unknown>>> = {
   'restart of NATS': ({ cluster, dice }) => cluster.restartNats(() => sleep(dice.between(0, 1_000))),
   retiring: ({ cluster, epoch }) =>
     createRegisters(cluster.connection)
-      .retire(OFFICE, { before: `epoch-${epoch}` })
+      .retire(ELECTION_NAME, { before: `epoch-${epoch}` })
       .catch((error: unknown) => (SteleError.is(error) ? undefined : Promise.reject(error))),
 };
 

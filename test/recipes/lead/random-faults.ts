@@ -21,7 +21,7 @@ const retire =
   (ahead: number): Fault =>
   async (election) => {
     const before = `epoch-${Math.max(1, (await election.latestEpoch()) + ahead)}`;
-    await election.operate((registers) => registers.retire(election.office, { before }));
+    await election.operate((registers) => registers.retire(election.electionName, { before }));
   };
 
 const FAULTS: Readonly<Record<string, Fault>> = {
@@ -101,11 +101,11 @@ async function settleIn(election: Election, fillUp: () => void, withinMs: number
 
 /** Ends a term in one of five ways, and requires a successor in the time that the manual gives for it. */
 async function replaceLeader(election: Election): Promise<void> {
-  const { leader, world, office } = election;
+  const { leader, world, electionName } = election;
   const epoch = leader?.stint?.epoch;
   // The times do not hold for a term that is retired, or whose beginning a fault has left unrecorded.
   const began = await election.operate((registers) =>
-    registers.find(`${office}.epoch-${epoch}.began`).catch(ignoreSteleError),
+    registers.find(`${electionName}.epoch-${epoch}.began`).catch(ignoreSteleError),
   );
   if (leader === undefined || began === undefined) return;
   const { dice, wayMs } = world;

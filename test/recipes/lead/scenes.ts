@@ -49,7 +49,7 @@ function whileWinnerWaits(act: (election: Election, winner: Candidate) => unknow
 }
 
 const retireBefore = (election: Election, before: string) =>
-  election.operate((registers) => registers.retire(election.office, { before }));
+  election.operate((registers) => registers.retire(election.electionName, { before }));
 
 export const SCENES = {
   'a leader with a longer lease is cut off': whileWinnerWaits(() => undefined),
@@ -205,7 +205,7 @@ export const SCENES = {
       await sleep(9_000);
       world.nats.restart(2_500);
       await sleep(7_000);
-      world.inCharge?.kill();
+      world.leadership?.kill();
     };
     await Promise.all([strike(), election.expectCalm(23_000)]);
   },

@@ -21,7 +21,7 @@ export function untilRunFor(election: Election, epoch: number): Promise<void> {
   });
 }
 
-/** Stops the leader, and its followers some time after one has run for office. Then it starts a new candidate. */
+/** Stops the leader, and its followers some time after one has run for election. Then it starts a new candidate. */
 export async function replaceAll(election: Election, afterMs: number, traits: Traits): Promise<void> {
   const { leader, running, world } = election;
   const hasRun = untilRunFor(election, (leader?.stint?.epoch ?? 0) + 1);
@@ -35,15 +35,15 @@ export async function replaceAll(election: Election, afterMs: number, traits: Tr
   await election.expectLeader(stopMs + 200 + 80 * world.wayMs, epoch);
 }
 
-/** Freezes all members but the one in charge for a time. They get the writes of that time afterwards. */
+/** Freezes all members but the leader for a time. They get the writes of that time afterwards. */
 export async function loseMajority({ world }: Election, forMs: number): Promise<void> {
-  const { inCharge } = world;
-  for (const member of world.members) if (member !== inCharge) member.freeze();
+  const { leadership } = world;
+  for (const member of world.members) if (member !== leadership) member.freeze();
   await sleep(forMs);
   await world.heal();
 }
 
-/** Lets the term end in an outage, in which the followers run for office and get no answer. */
+/** Lets the term end in an outage, in which the followers run for election and get no answer. */
 export async function outlastLeases(election: Election, forMs: number): Promise<void> {
   const epoch = election.leader?.stint?.epoch;
   await loseMajority(election, forMs);

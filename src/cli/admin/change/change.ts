@@ -159,7 +159,7 @@ function isServed({ add, home }: MembershipChange, { members }: Present): boolea
 }
 
 /**
- * Asks the member in charge of the writes, or any other serving one, to change the members. A member whose disk hangs
+ * Asks the leader, or any other serving one, to change the members. A member whose disk hangs
  * could not.
  * @returns the reason for a refusal, as a sentence. Undefined if the change has begun.
  */

@@ -24,7 +24,7 @@ import type { MemberContext } from '../../roles/context.ts';
 import type { Proposer } from '../../roles/proposer/proposer.ts';
 import type { Tasks } from '../../roles/proposer/tasks.ts';
 import type { QuorumReader } from '../../roles/reader/reader.ts';
-import type { InCharge } from '../leadership/in-charge.ts';
+import type { Leadership } from '../leadership/leadership.ts';
 import type { Peers } from '../peers.ts';
 import type { PrefixWatch } from '../presence.ts';
 import { Coordinator } from './coordinator.ts';
@@ -46,7 +46,7 @@ import { WaitLog } from './wait-log.ts';
 export interface ReconfigurationParts {
   readonly peers: Peers;
   readonly presence: PrefixWatch;
-  readonly inCharge: InCharge;
+  readonly leadership: Leadership;
   readonly acceptor: Acceptor;
   readonly proposer: Proposer;
   readonly tasks: Tasks;
@@ -227,10 +227,10 @@ export class Reconfiguration implements ReconfigurationWork {
 
   /** A member that copies can decide nothing, so it leaves the clients' requests to the members of the later epoch. */
   #setCopying(isCopying: boolean): void {
-    const { catchUp, reader, inCharge } = this.#parts;
+    const { catchUp, reader, leadership } = this.#parts;
     catchUp.pause(isCopying);
     reader.setLeftBehind(isCopying);
-    inCharge.setLeftBehind(isCopying);
+    leadership.setLeftBehind(isCopying);
   }
 
   /** Copies one page from a donor, or drops a donor at which the copy fails. Returns undefined until the copy is complete. */
@@ -262,7 +262,7 @@ export class Reconfiguration implements ReconfigurationWork {
   }
 
   async #enter({ epoch, choice }: Destination): Promise<void> {
-    const { proposer, peers, presence, acceptor, catchUp, inCharge, tasks, reader } = this.#parts;
+    const { proposer, peers, presence, acceptor, catchUp, leadership, tasks, reader } = this.#parts;
     this.#lifetime.end();
     // Stop proposing: round 0 of the next epoch may belong to another member.
     proposer.stop();
@@ -274,7 +274,7 @@ export class Reconfiguration implements ReconfigurationWork {
     await enterEpoch(this.#context, epoch, choice);
     this.#context.life.send({ type: 'MOVED' });
     // This emits no event, since the machines have ended. So the service keeps its write subscription.
-    inCharge.stop();
+    leadership.stop();
     tasks.handBack();
     reader.handBack();
   }

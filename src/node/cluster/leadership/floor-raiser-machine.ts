@@ -2,7 +2,7 @@ import { setup } from 'xstate';
 
 /** The work of raising the floor. The machine decides the order. */
 export interface FloorRaiserWork {
-  /** The random time that an outbid member waits, so that two members in charge do not keep outbidding each other. */
+  /** The random time that an outbid member waits, so that two leaders do not keep outbidding each other. */
   readonly pauseMs: number;
   /** Starts to ask the members for their floors. `DUE` follows once this member should raise them. */
   watch(): void;
@@ -16,7 +16,7 @@ export interface FloorRaiserWork {
 
 export type FloorRaiserEvent =
   /** This member takes the clients' writes. */
-  | { type: 'IN_CHARGE' }
+  | { type: 'LEADING' }
   /** This member takes them no more. */
   | { type: 'RELIEVED' }
   /** A majority answers, and the home has been away for long enough or has lost its round 0 to a floor. */
@@ -27,7 +27,7 @@ export type FloorRaiserEvent =
   | { type: 'OUTBID' };
 
 /**
- * Regains one round trip for the member in charge, by running phase 1 once for all registers: see `protocol/floor.ts`.
+ * Regains one round trip for the leader, by running phase 1 once for all registers: see `protocol/floor.ts`.
  * Writes go on with both phases in every state but `opening`, and no member loses its vote.
  */
 export const floorRaiserMachine = setup({
@@ -51,10 +51,10 @@ export const floorRaiserMachine = setup({
   states: {
     idle: {
       description: 'Another member takes the writes.',
-      on: { IN_CHARGE: { target: 'watching', actions: 'watch' } },
+      on: { LEADING: { target: 'watching', actions: 'watch' } },
     },
     watching: {
-      description: 'The home opens in round 0 until it hears of a floor. A stand-in waits for the home.',
+      description: 'The home opens in round 0 until it hears of a floor. An acting leader waits for the home.',
       on: { DUE: 'raising' },
     },
     raising: {

@@ -29,7 +29,7 @@ interface Attempt {
 }
 
 /**
- * Lets the member in charge write in one round trip where round 0 cannot: as a stand-in, and as a home after one. With
+ * Lets the leader write in one round trip where round 0 cannot: as an acting leader, and as a home after one. With
  * every heartbeat it sends all members its ballot, or asks for their floors if it has none. That repeats a lost
  * request, raises the floor of a member that was down, and finds a rival.
  */
@@ -38,7 +38,7 @@ export class FloorRaiser implements FloorRaiserWork {
   readonly #context: MemberContext;
   readonly #parts: FloorRaiserParts;
   #attempt: Attempt | undefined;
-  #inChargeSinceMs = 0;
+  #leaderSinceMs = 0;
   /** The requests whose answers count. A slow disk answers several heartbeats later. */
   readonly #requests = new OpenRequests(REQUESTS_MAX);
   #cancelNextRequest: Cancel | undefined;
@@ -51,13 +51,13 @@ export class FloorRaiser implements FloorRaiserWork {
   }
 
   /** Called when this member starts or stops taking the clients' writes. */
-  onCharge(takesWrites: boolean): void {
+  onLeadership(takesWrites: boolean): void {
     if (!takesWrites) {
       this.#cancelNextRequest?.();
       this.#requests.clear();
       this.abandon();
     }
-    this.child.send({ type: takesWrites ? 'IN_CHARGE' : 'RELIEVED' });
+    this.child.send({ type: takesWrites ? 'LEADING' : 'RELIEVED' });
   }
 
   get pauseMs(): number {
@@ -66,7 +66,7 @@ export class FloorRaiser implements FloorRaiserWork {
   }
 
   watch(): void {
-    this.#inChargeSinceMs = this.#context.clock.now();
+    this.#leaderSinceMs = this.#context.clock.now();
     // A lone member is the home, and nobody else can have raised its floor.
     if (this.#context.members > 1) this.#ask();
   }
@@ -125,7 +125,7 @@ export class FloorRaiser implements FloorRaiserWork {
   get #isDue(): boolean {
     const { self, store, rules, clock, settings } = this.#context;
     if (rules.isHome(self, store.identity.members)) return isFloor(this.#parts.proposer.floor);
-    return rules.mustRaiseFloor(clock.now() - this.#inChargeSinceMs, settings.homeAwayMs);
+    return rules.mustRaiseFloor(clock.now() - this.#leaderSinceMs, settings.homeAwayMs);
   }
 
   /** Reads the journal of a member that has promised the ballot. If that fails, its next answer starts it again. */

@@ -13,7 +13,7 @@ import type { Hearing, MemberContext } from '../../roles/context.ts';
  * One late answer to a usual probe starts a comparison, in which all members are probed at once. These probes tell the
  * home the verdict, and `SlowHome` acts on it. The home is measured against its own quickest answer, so one that has
  * always been far away is not slow. It must be slow in two periods in a row, so a single pause is not enough, and in
- * three if its pauses are few, and too short to make a member stand in.
+ * three if its pauses are few, and too short to make a member act as leader.
  *
  * A wrong verdict moves the writes to a member that is at least as quick, or leaves them where they are.
  */
@@ -31,8 +31,8 @@ const PROBES_MAX = 32;
 
 export interface HomeWatchParts {
   readonly peers: Pick<Hearing, 'trusts'>;
-  /** Returns whether this member would stand in for the home, and is fit for it. */
-  readonly mayStandIn: () => boolean;
+  /** Returns whether this member would lead in place of the home, and is fit for it. */
+  readonly mayActAsLeader: () => boolean;
 }
 
 interface Answer {
@@ -87,7 +87,7 @@ export class HomeWatch {
   #compare(): void {
     const { clock, settings, lifetime, transport, credentials } = this.#context;
     const askedMs = clock.now();
-    this.#isComparing = askedMs - this.#lateMs < 2 * PERIOD_MS && !lifetime.hasEnded && this.#parts.mayStandIn();
+    this.#isComparing = askedMs - this.#lateMs < 2 * PERIOD_MS && !lifetime.hasEnded && this.#parts.mayActAsLeader();
     if (!this.#isComparing) return void this.#probes.clear();
     lifetime.after(settings.probeDelayMs, () => this.#compare());
     const probe = { type: 'probe', sender: credentials(), homeLag: this.#verdict() } as const;

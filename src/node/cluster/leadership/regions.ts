@@ -7,11 +7,11 @@ import { askPeer } from '../../roles/ask-peers.ts';
 import type { Hearing, MemberContext } from '../../roles/context.ts';
 import type { Openers } from '../../roles/proposer/forwarder.ts';
 import type { Proposer } from '../../roles/proposer/proposer.ts';
-import type { InCharge } from './in-charge.ts';
+import type { Leadership } from './leadership.ts';
 
 export interface RegionsParts {
   readonly peers: Pick<Hearing, 'trusts'>;
-  readonly inCharge: Pick<InCharge, 'takesWrites' | 'isAvailable'>;
+  readonly leadership: Pick<Leadership, 'takesWrites' | 'isAvailable'>;
   readonly proposer: Pick<Proposer, 'isOpening'>;
 }
 
@@ -20,7 +20,7 @@ interface Answer extends RegionReport {
 }
 
 /**
- * Lets a member take the writes of its region, while the member in charge is in another one. NATS prefers a subscriber
+ * Lets a member take the writes of its region, while the leader is in another one. NATS prefers a subscriber
  * on its own side of a gateway or a leaf node, so subscribing is enough.
  *
  * With every heartbeat it asks the others where they are, and who opens. Only answers count, since they show that
@@ -71,7 +71,7 @@ export class Regions implements Openers {
 
   /** Whether other members may pass writes to this one. */
   get isOpening(): boolean {
-    return this.#parts.inCharge.takesWrites && this.#parts.proposer.isOpening;
+    return this.#parts.leadership.takesWrites && this.#parts.proposer.isOpening;
   }
 
   get opener(): MemberId | undefined {
@@ -90,7 +90,7 @@ export class Regions implements Openers {
     respond(this.#message());
   }
 
-  /** Draws the conclusions from the answers so far, and from who is in charge. */
+  /** Draws the conclusions from the answers so far, and from who is the leader. */
   review(): void {
     const { store, transport, rules, members, lifetime } = this.#context;
     if (lifetime.hasEnded) return;
@@ -100,7 +100,7 @@ export class Regions implements Openers {
     this.#opener = this.isSpread ? opener : undefined;
     if (isSpread(this.#region, answers)) this.#checkServer();
     // Where NATS duplicates requests, every further subscriber would get copies of the writes.
-    const mayTake = this.#parts.inCharge.isAvailable && !transport.hasDuplicates;
+    const mayTake = this.#parts.leadership.isAvailable && !transport.hasDuplicates;
     this.#take(mayTake && rules.takesRegion(this.#region, answers, members));
   }
 
@@ -119,7 +119,7 @@ export class Regions implements Openers {
   }
 
   #message(): Extract<PeerMessage, { readonly type: 'region' }> {
-    const report = { region: this.#region, isInCharge: this.#parts.inCharge.takesWrites, isOpening: this.isOpening };
+    const report = { region: this.#region, isLeader: this.#parts.leadership.takesWrites, isOpening: this.isOpening };
     return { type: 'region', sender: this.#context.credentials(), report };
   }
 

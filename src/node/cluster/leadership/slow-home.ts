@@ -3,7 +3,7 @@ import type { HomeLag } from '../../../common/contract/status.ts';
 import type { MemberContext } from '../../roles/context.ts';
 
 /*
- * Decides whether the home steps aside when its stand-in calls it slow: see `HomeWatch`. A home that is busy with its
+ * Decides whether the home steps aside when its acting leader calls it slow: see `HomeWatch`. A home that is busy with its
  * clients is slow for a reason that would move with them, so it stays.
  */
 

@@ -57,12 +57,12 @@ export class ListBarrier {
   #askedMs = Number.NEGATIVE_INFINITY;
   /** The number of calls that have timed out, and whose journals are still being read. */
   #overdue = 0;
-  readonly #slowestPassage: RecentPeak;
+  readonly #slowestWait: RecentPeak;
 
   constructor(context: BarrierContext, parts: BarrierParts) {
     this.#context = context;
     this.#parts = parts;
-    this.#slowestPassage = new RecentPeak(context.clock, HALF_LIFE_MS);
+    this.#slowestWait = new RecentPeak(context.clock, HALF_LIFE_MS);
   }
 
   /** Waits for the barrier, for a limited time. The work that it has begun is not lost then. */
@@ -71,8 +71,8 @@ export class ListBarrier {
     const askedMs = clock.now();
     this.#askedMs = askedMs;
     const isBehind = this.#overdue > 0;
-    const waitMs = Math.max(settings.operationTimeoutMs, this.#slowestPassage.timeoutMs);
-    const passageMsMax = (TIMEOUTS_MAX * settings.operationTimeoutMs) / 2;
+    const waitMs = Math.max(settings.operationTimeoutMs, this.#slowestWait.timeoutMs);
+    const waitMsMax = (TIMEOUTS_MAX * settings.operationTimeoutMs) / 2;
     return new Promise((resolve) => {
       let isOverdue = false;
       const onTimeout = () => {
@@ -86,12 +86,12 @@ export class ListBarrier {
       const end = (result: BarrierResult) => {
         clock.clearTimeout(timer);
         if (isOverdue) this.#overdue -= 1;
-        if (result.type === 'passed') this.#slowestPassage.note(Math.min(passageMsMax, clock.now() - askedMs));
+        if (result.type === 'passed') this.#slowestWait.note(Math.min(waitMsMax, clock.now() - askedMs));
         resolve(result);
       };
-      const passage = this.#readMajority();
-      passage.then(end, () => end({ type: 'no-majority' }));
-      lifetime.run(passage);
+      const barrierResult = this.#readMajority();
+      barrierResult.then(end, () => end({ type: 'no-majority' }));
+      lifetime.run(barrierResult);
     });
   }
 

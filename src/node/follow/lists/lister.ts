@@ -80,9 +80,9 @@ export class Lister {
 
   async #page(request: ListRequest, after: string): Promise<Page | Refused> {
     const { store, clock, barrier } = this.#parts;
-    const passage = await barrier.wait();
-    if (passage.type === 'no-majority') return NO_MAJORITY;
-    if (passage.type === 'copying') return { registers: [], next: after };
+    const barrierResult = await barrier.wait();
+    if (barrierResult.type === 'no-majority') return NO_MAJORITY;
+    if (barrierResult.type === 'copying') return { registers: [], next: after };
     const { pattern, withValues, bytesMax, limit = Number.POSITIVE_INFINITY } = request;
     const fitting = bytesMax / (SHORT_NAME_BYTES + NAME_AROUND_BYTES + (withValues ? VALUE_AROUND_BYTES : 0));
     const count = Math.max(1, Math.min(limit, Math.floor(fitting)));
@@ -90,7 +90,7 @@ export class Lister {
     for (let range = { pattern, after, count }; ; ) {
       const found = await store.namesAfter(range);
       if (found.problem !== undefined) return withoutIndex(found.problem);
-      const page = await this.#decidedAmong(withUndecided(found, passage.undecided, range), request, endMs);
+      const page = await this.#decidedAmong(withUndecided(found, barrierResult.undecided, range), request, endMs);
       if (page === undefined) return UNREAD;
       if (page.registers.length > 0 || page.next === undefined || clock.now() >= endMs) return page;
       range = { ...range, after: page.next };

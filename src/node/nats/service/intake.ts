@@ -1,9 +1,9 @@
 import type { Msg } from 'nats';
 import type { OnFailure } from '../../../common/timing/timers.ts';
-import { type Item, Portions } from './portions.ts';
+import { type Item, TimeSlicedQueue } from './time-sliced-queue.ts';
 
-const REQUESTS = { portionMs: 10, itemsMax: 65_536, bytesMax: 33_554_432 };
-const REFUSALS = { portionMs: 0.5, itemsMax: 65_536, bytesMax: 16_777_216 };
+const REQUESTS = { sliceMs: 10, itemsMax: 65_536, bytesMax: 33_554_432 };
+const REFUSALS = { sliceMs: 0.5, itemsMax: 65_536, bytesMax: 16_777_216 };
 /** The longest wait. Older requests are refused, because their clients may have given up. */
 export const WAIT_MAX_MS = 1_000;
 
@@ -11,7 +11,7 @@ const NO_MESSAGE = { data: new Uint8Array(0) } as Msg;
 
 /** The two ways to end a request. `receivedMs` is the time at which it arrived, by `performance.now()`. */
 export interface Handler {
-  /** Returns `'free'` if it has only put the request into another queue, which takes no part of a portion. */
+  /** Returns `'free'` if it has only put the request into another queue, which takes no part of a time slice. */
   readonly handle: (message: Msg, receivedMs: number) => unknown;
   /** Refuses it without parsing it. */
   readonly refuse: (message: Msg, receivedMs: number) => void;
@@ -26,24 +26,24 @@ interface Request extends Item {
 }
 
 /**
- * Handles the requests of clients in portions. Many can arrive in one turn of the event loop. Handled in that turn,
+ * Handles the requests of clients in time slices. Many can arrive in one turn of the event loop. Handled in that turn,
  * they would delay the votes and commits that all earlier requests wait for.
  */
 export class Intake {
   readonly now: () => number;
-  readonly #requests: Portions<Request>;
-  readonly #refusals: Portions<Item & { readonly send: () => void }>;
+  readonly #requests: TimeSlicedQueue<Request>;
+  readonly #refusals: TimeSlicedQueue<Item & { readonly send: () => void }>;
   #lastRefused: ArrayBufferLike | undefined;
 
   constructor(now = () => performance.now()) {
     this.now = now;
-    this.#requests = new Portions(REQUESTS, now, ({ handler, message, receivedMs }, nowMs) => {
+    this.#requests = new TimeSlicedQueue(REQUESTS, now, ({ handler, message, receivedMs }, nowMs) => {
       if (nowMs - receivedMs <= WAIT_MAX_MS) return handler.handle(message, receivedMs) === 'free' ? 'free' : undefined;
       handler.refuse(message, receivedMs);
-      // If these used up the portion, the requests behind them would grow too old in turn, and none would be handled.
+      // If these used up the time slice, the requests behind them would grow too old in turn, and none would be handled.
       return 'free';
     });
-    this.#refusals = new Portions(REFUSALS, now, ({ send }) => void send());
+    this.#refusals = new TimeSlicedQueue(REFUSALS, now, ({ send }) => void send());
   }
 
   /** Handles a request at once, or after those that wait. Refuses it if too many do. */

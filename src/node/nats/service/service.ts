@@ -88,7 +88,7 @@ export interface RegisterService {
 /**
  * Answers clients as the NATS service `register`, with both forms of both operations. All members share one
  * queue group, named after the prefix, so each request reaches one of them: any member for a read, and the
- * one in charge for a write. The statistics (`$SRV.STATS.register`) contain the member's status from the
+ * leader for a write. The statistics (`$SRV.STATS.register`) contain the member's status from the
  * start.
  *
  * Never subscribe to writes outside the queue group. A member may say that nothing was started only because no other

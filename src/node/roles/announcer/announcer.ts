@@ -1,4 +1,4 @@
-import type { Stamp } from '../../../common/contract/announcement-stamp.ts';
+import type { SequenceHeader } from '../../../common/contract/sequence-header.ts';
 import type { MemberStatus } from '../../../common/contract/status.ts';
 import type { Announcing, Clock, Random, Store } from '../../../common/ports.ts';
 import { RecentNames } from '../../../common/recent-names.ts';
@@ -9,7 +9,7 @@ import { type Decision, isOfSystem } from '../../../protocol/register.ts';
 import { ENTRY_OVERHEAD_BYTES } from '../message-limits.ts';
 import { Absence, type Whereabouts } from './absence.ts';
 import { Samples } from './samples.ts';
-import { Stamps } from './stamps.ts';
+import { Sequencer } from './sequencer.ts';
 
 /*
  * The member that gets a value chosen announces it to subscribers first, and then notifies its peers on the same
@@ -25,7 +25,7 @@ const REVIEW_MS = 500;
 const GRACE_MS = 1_500;
 /** After this time, a peer that got no notice of a decision has announced that decision itself. */
 const AWAITED_MS = 2 * GRACE_MS;
-/** How long the previous member in charge may still be completing its writes. */
+/** How long the previous leader may still be completing its writes. */
 const HANDOVER_MS = 1_500;
 /** A process whose review is this late was suspended, and NATS may have dropped it. */
 const SUSPENDED_MS = 5_000;
@@ -40,7 +40,7 @@ export interface AnnouncerParts {
   readonly store: Pick<Store, 'identity' | 'registers' | 'retired'>;
   readonly clock: Pick<Clock, 'now'>;
   readonly random: Random;
-  readonly publish: (name: string, decision: Decision, stamp: Stamp) => void;
+  readonly publish: (name: string, decision: Decision, sequenceHeader: SequenceHeader) => void;
   readonly status: () => Whereabouts & Pick<MemberStatus, 'peers'>;
   /** Returns whether the members are known to be in several regions. */
   readonly isSpread: () => boolean;
@@ -60,7 +60,7 @@ interface Found {
 /** Publishes the decisions of a voter, through all of its epochs. */
 export class Announcer implements Announcing {
   readonly #parts: AnnouncerParts;
-  readonly #stamps: Stamps;
+  readonly #sequencer: Sequencer;
   readonly #absence: Absence;
   readonly #samples = new Samples();
   #announced = new SeldomSearchedNames(ANNOUNCED_NAMES);
@@ -80,7 +80,7 @@ export class Announcer implements Announcing {
 
   constructor(parts: AnnouncerParts) {
     this.#parts = parts;
-    this.#stamps = new Stamps(parts.clock, parts.random);
+    this.#sequencer = new Sequencer(parts.clock, parts.random);
     this.#absence = new Absence(parts.clock);
   }
 
@@ -136,7 +136,7 @@ export class Announcer implements Announcing {
   /**
    * The last announcements may be lost. The replies behind them were lost too, so those clients will ask again. In
    * regions, however, a forwarder has replied, and may still get its notice. So the latest decisions count as missed.
-   * Each region may also have had a stand-in meanwhile, so the home takes the writes over without having left them.
+   * Each region may also have had an acting leader meanwhile, so the home takes the writes over without having left them.
    */
   onReconnect(): void {
     this.#areOwnAnnounced = false;
@@ -159,13 +159,13 @@ export class Announcer implements Announcing {
     this.#absence.review(now, now.region !== undefined || this.#isSpread);
     this.#chosen = this.#chosen.filter(({ atMs }) => clock.now() - atMs < AWAITED_MS);
     if (this.#tookOverMs !== undefined && clock.now() - this.#tookOverMs >= HANDOVER_MS) {
-      this.#stamps.suspectLoss(this.#tookOverMs);
+      this.#sequencer.suspectLoss(this.#tookOverMs);
       this.#tookOverMs = undefined;
     }
     if (!this.#isSpread) return;
     // A process that has ended may have owed its region some announcements.
     const restarts = [store.identity, ...now.peers].reduce((sum, { incarnation }) => sum + (incarnation ?? 1) - 1, 0);
-    if (restarts !== this.#restarts) this.#stamps.suspectLoss();
+    if (restarts !== this.#restarts) this.#sequencer.suspectLoss();
     this.#restarts = restarts;
   }
 
@@ -208,25 +208,25 @@ export class Announcer implements Announcing {
   }
 
   #leaveOut(decide: Decide, kind: Found['kind']): void {
-    if (kind === 'away') this.#stamps.suspectLoss();
+    if (kind === 'away') this.#sequencer.suspectLoss();
     else this.#samples.add(decide);
   }
 
-  /** Publishes a few skipped decisions with a stamp that makes watches yield a gap. Watches receive only decisions. */
+  /** Publishes a few skipped decisions with a sequence header that makes watches yield a gap. Watches receive only decisions. */
   #reportLoss(): void {
     const { clock, store, publish } = this.#parts;
     this.#reportedMs = clock.now();
-    this.#stamps.suspectLoss();
+    this.#sequencer.suspectLoss();
     let budgetBytes = BUDGET_BYTES;
     for (const decide of this.#samples.take()) {
       if (budgetBytes <= 0 || store.retired.covers(decide.name)) continue;
       budgetBytes -= bytesOf(decide);
-      publish(decide.name, decide.decision, this.#stamps.repeated());
+      publish(decide.name, decide.decision, this.#sequencer.repeated());
     }
   }
 
   #publish({ name, decision }: Decide): void {
-    this.#parts.publish(name, decision, this.#stamps.next(name));
+    this.#parts.publish(name, decision, this.#sequencer.next(name));
   }
 
   #remove(name: string): void {

@@ -4,16 +4,17 @@ import { Guard } from '../guard.ts';
 import type { HttpIdempotencyOptions } from '../options.ts';
 import { warnOfSkippedHooks } from '../problems.ts';
 import { ensureRun } from '../runs.ts';
+import { FastifyGuardedRequest } from './guarded-request.ts';
 import { hasHooksAfter, type RouteContext, routeOf, surround } from './internals.ts';
-import { FastifyPassage } from './passage.ts';
 import { tapBody } from './raw-body.ts';
 import type { Done, FastifyRequestLike, Reply } from './reply.ts';
 
 /** The passage of a request through each plugin. A property costs the garbage collector less than a WeakMap. */
-const PASSAGES = Symbol('stele.passages');
-type Passages = Map<object, FastifyPassage<never>>;
-const passagesOf = (request: object): Passages | undefined => Reflect.get(request, PASSAGES);
-const lastRunOf = (request: object) => [...(passagesOf(request)?.values() ?? [])].findLast(({ run }) => run)?.run;
+const GUARDED_REQUESTS = Symbol('stele.passages');
+type GuardedRequests = Map<object, FastifyGuardedRequest<never>>;
+const guardedRequestsOf = (request: object): GuardedRequests | undefined => Reflect.get(request, GUARDED_REQUESTS);
+const lastRunOf = (request: object) =>
+  [...(guardedRequestsOf(request)?.values() ?? [])].findLast(({ run }) => run)?.run;
 const wrapped = new WeakSet<RouteContext>();
 
 /**
@@ -35,9 +36,9 @@ export function fastifyIdempotency<Request extends FastifyRequestLike = FastifyR
       done();
       return;
     }
-    const passage = new FastifyPassage(request, reply, lastRunOf(request));
-    Reflect.set(request, PASSAGES, (passagesOf(request) ?? new Map()).set(guard, passage));
-    passage.serve(guard, done);
+    const guarded = new FastifyGuardedRequest(request, reply, lastRunOf(request));
+    Reflect.set(request, GUARDED_REQUESTS, (guardedRequestsOf(request) ?? new Map()).set(guard, guarded));
+    guarded.serve(guard, done);
   }
   // Fastify does not call `onRoute` for the routes that were declared before the plugin had loaded.
   function steleInContext(request: Request, reply: Reply, done: Done): void {
@@ -46,9 +47,9 @@ export function fastifyIdempotency<Request extends FastifyRequestLike = FastifyR
   }
   const hookOf =
     (name: 'onError' | 'beforeHooks' | 'afterHooks') => (request: object, reply: Reply, value: unknown, done: Done) => {
-      const passage = passagesOf(request)?.get(guard);
-      if (passage === undefined) done();
-      else passage[name](reply, value, done);
+      const guarded = guardedRequestsOf(request)?.get(guard);
+      if (guarded === undefined) done();
+      else guarded[name](reply, value, done);
     };
   const covered = new WeakSet<RouteContext>();
   const cover = (request: Request) => {
@@ -76,7 +77,7 @@ export function fastifyIdempotency<Request extends FastifyRequestLike = FastifyR
       done();
     },
     onSend: (request: Request, _reply: Reply, _payload: unknown, done: Done) =>
-      done(null, passagesOf(request)?.get(guard)?.afterEarlierHooks()),
+      done(null, guardedRequestsOf(request)?.get(guard)?.afterEarlierHooks()),
     // The hook that is added last runs first, and so before one of the service that closes the connection to NATS.
     preClose(this: { onClose(hook: () => Promise<void>): unknown }, done: Done) {
       this.onClose(() => drain(registers, guard));

@@ -7,7 +7,7 @@ import type { HttpIdempotencyOptions } from '../options.ts';
 import type { Answer } from '../responses.ts';
 import { ensureRun } from '../runs.ts';
 import type { FullContext, HonoContext } from './hono-context.ts';
-import { HonoPassage, NoResponse, setResponse } from './hono-passage.ts';
+import { HonoGuardedRequest, NoResponse, setResponse } from './hono-guarded-request.ts';
 import { hideAbort, identityOf, peekAtRequest } from './request.ts';
 
 /**
@@ -65,8 +65,8 @@ function exchangeOf<Context extends FullContext>(
     run(_, attempt) {
       hasRun = true;
       hideAbort(raw, attempt);
-      const passage = new HonoPassage(context, attempt, new Layers(identities));
-      attempt.respond(passage.run(() => withoutCompression(raw.headers, next), onAnswered));
+      const guarded = new HonoGuardedRequest(context, attempt, new Layers(identities));
+      attempt.respond(guarded.run(() => withoutCompression(raw.headers, next), onAnswered));
       return attempt.outcome;
     },
   };

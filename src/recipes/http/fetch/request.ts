@@ -29,7 +29,7 @@ export function identityOf(request: Request): object {
   return identity;
 }
 
-/** Gives a request a signal that tells the handler of its client's departure only once its attempt is over. */
+/** Gives a request a signal that tells the handler of its client's disconnect only once its attempt is over. */
 export function hideAbort(request: Request, attempt: Attempt): void {
   const [{ signal }, late] = [request, new AbortController()];
   const earlier = Object.getOwnPropertyDescriptor(request, 'signal');

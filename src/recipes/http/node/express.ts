@@ -5,7 +5,7 @@ import { Guard } from '../guard.ts';
 import type { HttpIdempotencyOptions } from '../options.ts';
 import { ensureRun } from '../runs.ts';
 import { type Next, type RouteCall, type RouteWatcher, watchRouterNext, watchRoutes } from './express-internals.ts';
-import { NodePassage } from './passage.ts';
+import { NodeGuardedRequest } from './guarded-request.ts';
 import type { NodeRequest } from './request.ts';
 import type { NodeResponse } from './response.ts';
 
@@ -24,10 +24,10 @@ export function expressIdempotency<
 ): (request: NodeRequest, response: NodeResponse, next: Next) => void {
   const guard = new Guard(registers, options);
   return (request, response, next) => {
-    const passage = new NodePassage(request as Request, response as Response);
+    const guarded = new NodeGuardedRequest(request as Request, response as Response);
     let run: ExpressRun | undefined;
-    const serving = passage.serve(guard, (attempt) => {
-      run = new ExpressRun(request, passage, attempt, next);
+    const serving = guarded.serve(guard, (attempt) => {
+      run = new ExpressRun(request, guarded, attempt, next);
       next();
     });
     const onServed = (isAnswered: boolean) => {
@@ -48,7 +48,7 @@ const isError = (given: unknown) => Boolean(given) && given !== 'route' && given
  * key, because the page of an error handler would otherwise be taken for the handler's response.
  */
 class ExpressRun implements RouteWatcher {
-  readonly #passage: Pick<NodePassage, 'layers' | 'isRouted' | 'isInterrupted'>;
+  readonly #guarded: Pick<NodeGuardedRequest, 'layers' | 'isRouted' | 'isInterrupted'>;
   readonly #attempt: Attempt;
   /** The run of an earlier idempotency middleware with another scope. */
   readonly #outer: ExpressRun | undefined;
@@ -61,24 +61,24 @@ class ExpressRun implements RouteWatcher {
 
   constructor(
     request: NodeRequest & { next?: Next },
-    passage: Pick<NodePassage, 'layers' | 'isRouted' | 'isInterrupted'>,
+    guarded: Pick<NodeGuardedRequest, 'layers' | 'isRouted' | 'isInterrupted'>,
     attempt: Attempt,
     next: Next,
   ) {
-    this.#passage = passage;
+    this.#guarded = guarded;
     this.#attempt = attempt;
     this.#onward = next;
     this.#outer = watchRoutes(request, this) as ExpressRun | undefined;
-    passage.isRouted = false;
+    guarded.isRouted = false;
     watchRouterNext(request, (given, onward) =>
-      isError(given) && passage.layers.isInHandler ? this.#fail(given, onward) : onward(given),
+      isError(given) && guarded.layers.isInHandler ? this.#fail(given, onward) : onward(given),
     );
   }
 
   onCall(call: RouteCall): unknown {
     if (this.#late === undefined || (call.isErrorHandler && !this.#isRecovering)) return call.invoke(call.next);
     if (!call.isCatchAll) this.#setRouted();
-    return this.#passage.layers.enter((layer) => this.#invoke(call, layer));
+    return this.#guarded.layers.enter((layer) => this.#invoke(call, layer));
   }
 
   end(): void {
@@ -94,13 +94,13 @@ class ExpressRun implements RouteWatcher {
   }
 
   #invoke(call: RouteCall, layer: number): unknown {
-    const { layers } = this.#passage;
+    const { layers } = this.#guarded;
     let hasFailed = false;
     const fail = (error: unknown, onward: Next) => {
       hasFailed = true;
       // Middleware that fails after it has passed the request on, such as a timeout, is not the handler.
       const isOwn = layer === layers.innermost;
-      this.#isRecovering = isOwn && !this.#passage.isInterrupted && call.canRecover();
+      this.#isRecovering = isOwn && !this.#guarded.isInterrupted && call.canRecover();
       if (isOwn && !this.#isRecovering) this.#fail(error, onward);
       else onward(error);
     };
@@ -134,7 +134,7 @@ class ExpressRun implements RouteWatcher {
   }
 
   #setRouted(): void {
-    this.#passage.isRouted = true;
+    this.#guarded.isRouted = true;
     if (this.#outer !== undefined) this.#outer.#setRouted();
   }
 }

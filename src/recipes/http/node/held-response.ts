@@ -3,7 +3,7 @@ import { divert } from '../divert.ts';
 import type { Layers } from '../layers.ts';
 import type { Answer, HeaderPairs, HttpResponse } from '../responses.ts';
 import { Capture, conversionsOf } from './capture.ts';
-import { Departure, isClosed } from './departure.ts';
+import { DisconnectFilter, isClosed } from './disconnect-filter.ts';
 import type { NodeRequest } from './request.ts';
 import { type Head, headOf, type NodeResponse, send, spareResponse } from './response.ts';
 
@@ -46,7 +46,7 @@ export class HeldResponse {
   readonly #layers: Layers;
   readonly #framework: Framework;
   readonly #capture: Capture;
-  readonly #departure: Departure;
+  readonly #disconnectFilter: DisconnectFilter;
   readonly #isConverted: (chunk: unknown) => boolean;
   /** Waits for the end of the real response. Undefined after that. */
   #onSent: (() => void)[] | undefined = [];
@@ -72,7 +72,7 @@ export class HeldResponse {
         if (this.isInterrupted) this.#noteEnd();
       });
     });
-    this.#departure = new Departure(request, response, attempt, layers);
+    this.#disconnectFilter = new DisconnectFilter(request, response, attempt, layers);
     this.watchHead(response, HEAD_WRITERS);
     divert(response, ['statusCode'], () => void this.#noteHead());
     this.#isConverted = conversionsOf(response);
@@ -80,7 +80,7 @@ export class HeldResponse {
       isHandler: () => layers.isInHandler,
       isConverted: this.#isConverted,
       onHead: () => {
-        if (!layers.isInHandler) this.#departure.noteBegun();
+        if (!layers.isInHandler) this.#disconnectFilter.noteBegun();
         // connect-timeout stops its timer when the head is written, which it does not see yet.
         request.clearTimeout?.();
       },
@@ -133,7 +133,7 @@ export class HeldResponse {
   fallBackOn(response: Answer | Promise<Answer>, mayBeTimeout: boolean): void {
     this.isEmptyInDoubt = true;
     this.#attempt.fallBackOn(response, mayBeTimeout);
-    this.#departure.noteSent(response, mayBeTimeout);
+    this.#disconnectFilter.noteSent(response, mayBeTimeout);
   }
 
   /** Notes the handler's head before other code calls these methods. */

@@ -3,7 +3,7 @@ import type { IdempotentRun } from '../../idempotent/options.ts';
 import { Guard } from '../guard.ts';
 import { assertFunction, type HttpIdempotencyOptions } from '../options.ts';
 import { ensureRun } from '../runs.ts';
-import { NodePassage } from './passage.ts';
+import { NodeGuardedRequest } from './guarded-request.ts';
 import type { NodeRequest } from './request.ts';
 import { type NodeResponse, send } from './response.ts';
 
@@ -34,7 +34,7 @@ export function idempotentListener<
   const listen = async (request: Request, response: Response) => {
     let handling: Promise<unknown> | undefined;
     const handle = async (run: IdempotentRun) => await handler(request, response, run);
-    const isAnswered = await new NodePassage(request, response).serve(guard, (attempt, run) => {
+    const isAnswered = await new NodeGuardedRequest(request, response).serve(guard, (attempt, run) => {
       handling = handle(run);
       handling.catch((error: unknown) => attempt.fail(error));
       attempt.watch(handling);

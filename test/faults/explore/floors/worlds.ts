@@ -4,15 +4,15 @@ import { type Control, controlMaker } from '../control.ts';
 import { type Rules, SHIPPED, type WorldSpec } from './world.ts';
 
 const HOME = { writes: 1 };
-const STAND_IN = { floors: 1, writes: 1 };
+const ACTING_LEADER = { floors: 1, writes: 1 };
 /** Ballots of round 1, below and above every floor of that round. */
 const BELOW = { round: 1, member: 'A', incarnation: 1 };
 const ABOVE = { round: 1, member: 'z', incarnation: 1 };
 
-const ONE_FLOOR: WorldSpec = { title: 'the home, and a floor', budgets: { a: { writes: 2 }, b: STAND_IN } };
+const ONE_FLOOR: WorldSpec = { title: 'the home, and a floor', budgets: { a: { writes: 2 }, b: ACTING_LEADER } };
 const RIVAL_BELOW: WorldSpec = {
   title: 'the home, a floor, a round below it',
-  budgets: { a: HOME, b: STAND_IN },
+  budgets: { a: HOME, b: ACTING_LEADER },
   rival: BELOW,
 };
 const RESTART: WorldSpec = {
@@ -21,14 +21,22 @@ const RESTART: WorldSpec = {
 };
 const ACCEPTOR_RESTART: WorldSpec = {
   title: 'the home, a floor, a restart of the third member',
-  budgets: { a: HOME, b: STAND_IN, c: { restarts: 1 } },
+  budgets: { a: HOME, b: ACTING_LEADER, c: { restarts: 1 } },
 };
-const READER: WorldSpec = { title: 'the home, a floor, a reader', budgets: { a: HOME, b: STAND_IN }, hasReader: true };
-const EPOCH: WorldSpec = { title: 'a floor across an epoch', budgets: { b: STAND_IN, c: HOME }, hasSecondEpoch: true };
+const READER: WorldSpec = {
+  title: 'the home, a floor, a reader',
+  budgets: { a: HOME, b: ACTING_LEADER },
+  hasReader: true,
+};
+const EPOCH: WorldSpec = {
+  title: 'a floor across an epoch',
+  budgets: { b: ACTING_LEADER, c: HOME },
+  hasSecondEpoch: true,
+};
 
 const RETIRED_FLOOR: WorldSpec = {
   title: 'the home, a floor, retirement',
-  budgets: { a: HOME, b: STAND_IN },
+  budgets: { a: HOME, b: ACTING_LEADER },
   retires: true,
 };
 const RETIRED_EPOCH: WorldSpec = {
@@ -56,7 +64,7 @@ const PASSED_HOME: WorldSpec = {
 const PASSED_FLOOR: WorldSpec = {
   ...PASSED_HOME,
   title: 'a write passed to a floor, and proposed again',
-  budgets: { b: STAND_IN },
+  budgets: { b: ACTING_LEADER },
 };
 const PASSED_RESTART: WorldSpec = {
   title: 'a write passed to a home that restarts',
@@ -71,7 +79,7 @@ const PASSED_QUICKLY: WorldSpec = {
 };
 const PASSED_TO_BOTH: WorldSpec = {
   title: 'a write passed to the home and to a floor',
-  budgets: { a: HOME, b: STAND_IN },
+  budgets: { a: HOME, b: ACTING_LEADER },
   forwarder: 'c',
 };
 
@@ -80,7 +88,7 @@ export const SMALL_WORLDS: readonly WorldSpec[] = [
   ONE_FLOOR,
   RIVAL_BELOW,
   { ...RIVAL_BELOW, title: 'the home, a floor, a round above it', rival: ABOVE },
-  { title: 'two floors', budgets: { b: STAND_IN, c: STAND_IN } },
+  { title: 'two floors', budgets: { b: ACTING_LEADER, c: ACTING_LEADER } },
   ACCEPTOR_RESTART,
   READER,
   EPOCH,
@@ -96,17 +104,21 @@ export const SMALL_WORLDS: readonly WorldSpec[] = [
 export const WHOLE_WORLDS: readonly WorldSpec[] = [
   ...SMALL_WORLDS,
   RESTART,
-  { title: 'the home, and two floors', budgets: { a: HOME, b: STAND_IN, c: STAND_IN } },
+  { title: 'the home, and two floors', budgets: { a: HOME, b: ACTING_LEADER, c: ACTING_LEADER } },
   {
-    title: 'a stand-in, and a home that raises the floor after it',
-    budgets: { a: { floors: 1, writes: 2 }, b: STAND_IN },
+    title: 'an acting leader, and a home that raises the floor after it',
+    budgets: { a: { floors: 1, writes: 2 }, b: ACTING_LEADER },
   },
   { ...RIVAL_BELOW, title: 'the home, a floor, a round below it, a reader', hasReader: true },
-  { ...EPOCH, title: 'the homes of two epochs, and a floor in either', budgets: { a: HOME, b: STAND_IN, c: HOME } },
+  {
+    ...EPOCH,
+    title: 'the homes of two epochs, and a floor in either',
+    budgets: { a: HOME, b: ACTING_LEADER, c: HOME },
+  },
   { ...RETIRED_EPOCH, title: 'the homes of two epochs, a round, retirement', rival: ABOVE },
   { ...EPOCH, title: 'a floor across an epoch, retirement', retires: true },
   PASSED_QUICKLY,
-  { ...PASSED_QUICKLY, title: 'a write passed to a floor, without a clock', budgets: { b: STAND_IN } },
+  { ...PASSED_QUICKLY, title: 'a write passed to a floor, without a clock', budgets: { b: ACTING_LEADER } },
   PASSED_TO_BOTH,
   { ...PASSED_HOME, title: 'a write passed to the home, and proposed again, a reader', hasReader: true },
   { ...PASSED_HOME, title: 'a write passed to the home, and proposed again, retirement', retires: true },

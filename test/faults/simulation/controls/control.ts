@@ -38,6 +38,6 @@ export const CALM: Partial<Faults> = {
   pauseMeanMs: 0,
   partitionMeanMs: 0,
   homeAwayMeanMs: 0,
-  chargeSilenceMeanMs: 0,
+  leadershipSilenceMeanMs: 0,
   deafHomeMeanMs: 0,
 };

@@ -10,13 +10,13 @@ import {
   repeatedOperation,
   roundAfterAnUnannouncedChoice,
 } from '../scenarios/rounds.ts';
-import { CHARGE_CONTROLS } from './charge-controls.ts';
 import { CLUSTER_CONTROLS } from './cluster-controls.ts';
 import { type Control, CROWDED, SCATTERED } from './control.ts';
 import { DAMAGE_CONTROLS } from './damage-controls.ts';
 import { EPOCH_CONTROLS } from './epoch-controls.ts';
 import { FLOOR_CONTROLS } from './floor-controls.ts';
 import { LATE_CONTROLS } from './late-controls.ts';
+import { LEADERSHIP_CONTROLS } from './leadership-controls.ts';
 import {
   acceptsBelowPromise,
   acceptsWithoutPromising,
@@ -155,7 +155,7 @@ export const CONTROLS: readonly Control[] = [
   },
   ...NODE_CONTROLS,
   ...OPENING_CONTROLS,
-  ...CHARGE_CONTROLS,
+  ...LEADERSHIP_CONTROLS,
   ...FLOOR_CONTROLS,
   ...LATE_CONTROLS,
   ...REGION_CONTROLS,

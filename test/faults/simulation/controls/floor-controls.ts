@@ -8,7 +8,7 @@ import {
 } from '../scenarios/floors.ts';
 import type { Control } from './control.ts';
 
-/** A stand-in raises the floor soon. */
+/** An acting leader raises the floor soon. */
 const world = { settings: { ...DEFAULT_SETTINGS, homeAwayMs: 500 } };
 const WITHOUT_RESERVING: Control['rules'] = { onReserve: (state) => ({ state, reply: null }) };
 
@@ -45,5 +45,5 @@ export const FLOOR_CONTROLS: readonly Control[] = [
     scenario: homeBelowItsOwnFloor,
     world,
   },
-  { name: 'a stand-in that never raises the floor', rules: { mustRaiseFloor: () => false }, world },
+  { name: 'an acting leader that never raises the floor', rules: { mustRaiseFloor: () => false }, world },
 ];

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { offer, quantile } from '../../../../bench/arrivals.ts';
-import { type Attempt, Interest, inDoubt, refusedWith } from '../../../../src/client/requests/attempt.ts';
+import { type Attempt, CancelToken, inDoubt, refusedWith } from '../../../../src/client/requests/attempt.ts';
 import { Outbox } from '../../../../src/client/requests/outbox.ts';
 import type { Requester } from '../../../../src/client/requests/requester.ts';
 import { settle } from '../../../../src/client/requests/settle.ts';
@@ -36,7 +36,7 @@ class Link {
   write(value = NOTHING, begunMs = performance.now()): Promise<Attempt> {
     return this.#outbox.attempt(
       { name: 'orders.1', opId: 'op', value },
-      { tryMs: 1_000, begunMs, interest: new Interest(begunMs + 10_000) },
+      { tryMs: 1_000, begunMs, cancelToken: new CancelToken(begunMs + 10_000) },
       undefined,
     );
   }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Call, Interest } from '../../../../src/client/requests/attempt.ts';
+import { Call, CancelToken } from '../../../../src/client/requests/attempt.ts';
 import { Overload } from '../../../../src/client/requests/overload.ts';
 import { sleep } from '../service/clients/sleep.ts';
 import { onVirtualTime } from './calm-cluster.ts';
@@ -11,7 +11,11 @@ const TIMEOUT_MS = 5_000;
 /** Returns an `Overload` that has seen a slow win and a timeout, and a write that has waited for this long. */
 async function flooded(waitedMs: number) {
   const overload = new Overload();
-  const time = { tryMs: 1_000, interest: new Interest(performance.now() + TIMEOUT_MS), unstartedTimeoutMs: TIMEOUT_MS };
+  const time = {
+    tryMs: 1_000,
+    cancelToken: new CancelToken(performance.now() + TIMEOUT_MS),
+    unstartedTimeoutMs: TIMEOUT_MS,
+  };
   const call = new Call({ name: 'orders.1', opId: 'op', value: NOTHING }, time);
   await sleep(waitedMs);
   overload.note(WON, performance.now() - 1_500, false);

@@ -25,8 +25,9 @@ describe('beside a frozen home', () => {
     withCaller(1, async ({ members, nats }, call) => {
       const healthy = await call(load, 3_000);
       members[0]?.freeze();
-      const writesOfStandIn = () => nats.subscriptionsOf('n2').filter(({ subject }) => subject === 'register.write');
-      const weighted = until(() => writesOfStandIn().length > 1, 800);
+      const writesOfActingLeader = () =>
+        nats.subscriptionsOf('n2').filter(({ subject }) => subject === 'register.write');
+      const weighted = until(() => writesOfActingLeader().length > 1, 800);
       const [{ timesMs: early }, { timesMs: late }] = [await call(load, 10_000), await call(load, 10_000)];
       const figures = [
         ['early p90', quantile(early, 0.9), 200],
@@ -51,7 +52,7 @@ describe('beside a frozen home', () => {
   const CONTROLS = [
     { mistake: 'a library that waits for its timers', plant: withoutOvertaking },
     {
-      mistake: 'a stand-in that takes weight only after some heartbeats',
+      mistake: 'an acting leader that takes weight only after some heartbeats',
       plant: () => vi.spyOn(Weight.prototype, 'suspect').mockReturnValue(),
     },
   ];

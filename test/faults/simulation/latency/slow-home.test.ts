@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { quantile } from '../../../../bench/arrivals.ts';
 import { HomeWatch } from '../../../../src/node/cluster/leadership/home-watch.ts';
-import { InCharge } from '../../../../src/node/cluster/leadership/in-charge.ts';
+import { Leadership } from '../../../../src/node/cluster/leadership/leadership.ts';
 import { SlowHome } from '../../../../src/node/cluster/leadership/slow-home.ts';
 import { Member } from '../../../../src/node/member.ts';
 import { Readiness } from '../../../../src/node/readiness.ts';
@@ -83,7 +83,7 @@ describe('a slow home', () => {
           'no call fails': [early, late, after].every(({ timesMs }) => quantile(timesMs, 1) < 5_000),
           'it stays aside': stepsAside(world) === 1 && hasStayedAside,
           'its status says why': homeLag !== undefined && homeLag.tookMs > 4 * homeLag.othersMs && !notReady,
-          'it comes back': world.inCharge === home && home?.status?.homeLag === undefined,
+          'it comes back': world.leadership === home && home?.status?.homeLag === undefined,
         };
         return Object.entries(goals).flatMap(([goal, isMet]) => (isMet ? [] : goal));
       },
@@ -111,7 +111,7 @@ describe('a slow home', () => {
       goal: 'p90 from the fifth second',
     },
     {
-      mistake: 'a home that takes its own pause for the end of its stand-in',
+      mistake: 'a home that takes its own pause for the end of its acting leader',
       plant: () => {
         const isLagging = vi.spyOn(Readiness.prototype, 'isLagging', 'get').mockReturnValue(false);
         vi.spyOn(Readiness.prototype, 'canServe', 'get').mockImplementation(function (this: Readiness) {
@@ -140,7 +140,7 @@ describe('a slow home', () => {
         await sleep(10);
       }
       await sleep(1_000);
-      expect([stepsAside(world), world.inCharge?.name]).toEqual([1, 'n1']);
+      expect([stepsAside(world), world.leadership?.name]).toEqual([1, 'n1']);
       expect(names.filter((name) => world.members.filter((one) => one.hasAccepted(name)).length < 2)).toEqual([]);
     }),
   );
@@ -170,7 +170,7 @@ describe('a slow home', () => {
       await call(WRITES, 5_000);
       for (const member of world.members.slice(1)) member.kill();
       await sleep(2 * world.settings.chargeSilentMs);
-      expect([stepsAside(world), world.inCharge?.name]).toEqual([1, 'n1']);
+      expect([stepsAside(world), world.leadership?.name]).toEqual([1, 'n1']);
     }));
 
   test('takes the writes while no other member can', () =>
@@ -220,10 +220,10 @@ describe('the writes stay at the home', () => {
       plant: idleHome,
     },
     { what: 'all members are throttled', strike: onAll(THROTTLED), plant: quickOthers },
-    { what: 'its stand-in is slow', strike: (world) => FAR(world, 'n2'), plant: quickOthers },
-    { what: 'its stand-in has a blocked event loop', strike: (world) => BLOCKED(world, 'n2') },
+    { what: 'its acting leader is slow', strike: (world) => FAR(world, 'n2'), plant: quickOthers },
+    { what: 'its acting leader has a blocked event loop', strike: (world) => BLOCKED(world, 'n2') },
     {
-      what: 'its stand-in has a slow disk',
+      what: 'its acting leader has a slow disk',
       strike: async (world) => {
         world.members[1]?.slowDown(300);
         await sleep(5_000);
@@ -231,7 +231,7 @@ describe('the writes stay at the home', () => {
       },
     },
     {
-      what: 'the disk of its stand-in becomes very slow at the same time',
+      what: 'the disk of its acting leader becomes very slow at the same time',
       strike: (world) => [world.members[1]?.slowDown(2_400), THROTTLED(world, 'n1')],
     },
     {
@@ -241,12 +241,12 @@ describe('the writes stay at the home', () => {
       plant: quickOthers,
     },
     {
-      what: 'the stand-in of five is slow too',
+      what: 'the acting leader of five is slow too',
       members: 5,
       strike: (world) => ['n1', 'n2'].map((member) => FAR(world, member)),
     },
     {
-      what: 'it pauses twice, too briefly for a stand-in',
+      what: 'it pauses twice, too briefly for an acting leader',
       strike: (world) => setTimeout(pausing(330, 1_670)(world, 'n1'), 3_000),
     },
     { what: 'it pauses now and then', strike: onHome(pausing(350, 5_000)) },
@@ -286,7 +286,7 @@ describe('the writes stay at the home', () => {
 
   longTest('and a healthy cluster sends no further probes', () =>
     withCaller(1, async (_, call) => {
-      const comparing = vi.spyOn(InCharge.prototype, 'isNextInLine', 'get');
+      const comparing = vi.spyOn(Leadership.prototype, 'isNextInLine', 'get');
       await call(WRITES, 10_000);
       expect(comparing).not.toHaveBeenCalled();
     }),

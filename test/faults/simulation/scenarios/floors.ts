@@ -1,7 +1,7 @@
 import type { Scenario, Scene } from '../scene.ts';
 
 /*
- * Scenarios about floors. n1 is the home, and n2 stands in for it.
+ * Scenarios about floors. n1 is the home, and n2 leads in place of it.
  */
 
 function untilFloorRaised(scene: Scene): Promise<void> {
@@ -22,7 +22,7 @@ export const lateOpeningBelowTheFloor: Scenario = async (scene) => {
 };
 
 /** The home and n3 choose a value, and the home dies before anybody knows. n2 raises the floor, and gets another value. */
-function chosenWithoutTheStandIn(lost: 'pull' | 'query'): Scenario {
+function chosenWithoutTheActingLeader(lost: 'pull' | 'query'): Scenario {
   return async (scene) => {
     await scene.start();
     scene.lose({ to: 'n2', kind: 'open' });
@@ -37,9 +37,9 @@ function chosenWithoutTheStandIn(lost: 'pull' | 'query'): Scenario {
 }
 
 /** n2 cannot read the journal with the vote. */
-export const unreadJournal = chosenWithoutTheStandIn('pull');
+export const unreadJournal = chosenWithoutTheActingLeader('pull');
 /** n2 reads the vote in the journal, and cannot settle it by a read. */
-export const undecidedVoteInAJournal = chosenWithoutTheStandIn('query');
+export const undecidedVoteInAJournal = chosenWithoutTheActingLeader('query');
 
 /** n3 alone has accepted a value, and n2 has read the register as empty, before n2 raises the floor with n3. */
 export const voteThatAReadFoundEmpty: Scenario = async (scene) => {

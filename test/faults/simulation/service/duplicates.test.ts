@@ -8,7 +8,7 @@ import type { Tampering } from './service-world.ts';
 const SEED = 6;
 const PLAY = { scene: SCENES.overloadedHome, hasRegions: true };
 
-test('no refused write takes effect when an overloaded home and its stand-in both get it', async () => {
+test('no refused write takes effect when an overloaded home and its acting leader both get it', async () => {
   const run = await simulateService(SEED, PLAY);
   expect([...explainService(run)]).toEqual([]);
   expect(run.world.faults.get('request given to two members')).toBeGreaterThan(10);

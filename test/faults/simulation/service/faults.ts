@@ -101,7 +101,7 @@ export interface Struck extends Outage {
 
 /**
  * Returns the times in which some client may have had no healthy majority.
- * @param hasDuplicates if so, only the member in charge takes writes, and a region needs its link to that member.
+ * @param hasDuplicates if so, only the leader takes writes, and a region needs its link to that member.
  */
 export function outagesIn(faults: readonly Struck[], hasDuplicates: boolean): Outage[] {
   return faults.flatMap(({ name, fromMs, toMs }, at) => {
@@ -123,7 +123,7 @@ export async function bringFaults(world: ServiceWorld, lastsMs: number): Promise
   world.nats.lateShare = dice.pick([0, 0.05, 0.3]);
   for (await sleep(dice.wait(meanMs)); timeline.nowMs < endMs; await sleep(dice.wait(meanMs))) {
     const [name, fault] = dice.pick(kinds);
-    const member = (dice.chance(0.5) ? world.inCharge : undefined) ?? dice.pick(members);
+    const member = (dice.chance(0.5) ? world.leadership : undefined) ?? dice.pick(members);
     const durationMs = 100 * 70 ** dice.next();
     world.count(name);
     world.note(`FAULT ${name} (${member.name}, ${Math.round(durationMs)} ms)`);

@@ -61,7 +61,7 @@ const storeReplaced: Scene = async (world, client) => {
   if (home === undefined || other === undefined) return;
   home.kill();
   await world.heal();
-  await until(() => world.inCharge === home, QUIET_MS);
+  await until(() => world.leadership === home, QUIET_MS);
   const names = await writeHistory(world, client);
   await expectSilence(world, NO_HISTORY, names, async () => {
     const epoch = other.status?.epoch ?? 0;

@@ -41,7 +41,7 @@ export const SERVICE_MISTAKES: readonly ServiceMistake[] = [
       isWrite(subject) && 2 * members.filter(({ isRunning }) => isRunning).length < members.length ? [] : subscribers,
   },
   {
-    name: 'a stand-in that gets a copy of each write',
+    name: 'an acting leader that gets a copy of each write',
     scene: 'overloadedHome',
     property: 'linearizability',
     route: (subject, subscribers) =>

@@ -49,7 +49,7 @@ const answerLost: Scene = async ({ members, nats, registers }, { process, applic
   await writing;
 };
 
-/** The home has room for two writes, and its stand-in does not hear it. So both take writes, and one refuses many. */
+/** The home has room for two writes, and its acting leader does not hear it. So both take writes, and one refuses many. */
 const overloadedHome: Scene = async (world, { process, plain }) => {
   const { members, nats, registers } = world;
   const [home, deputy] = (members[0]?.status?.members ?? []).map((id) => members.find(({ name }) => name === id));

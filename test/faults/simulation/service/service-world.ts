@@ -103,7 +103,7 @@ export class ServiceWorld {
   }
 
   /** The member that takes the writes, if exactly one does. */
-  get inCharge(): MemberHost | undefined {
+  get leadership(): MemberHost | undefined {
     const [first, second] = this.members.filter(({ status }) => status?.takesWrites);
     return second === undefined ? first : undefined;
   }
@@ -160,7 +160,7 @@ export class ServiceWorld {
       const serve = this.members.every(
         ({ status }) => status?.state === 'serving' && status.peers.every(({ up }) => up),
       );
-      return serve && this.inCharge !== undefined;
+      return serve && this.leadership !== undefined;
     };
     if (await until(isWell, RECOVERY_MAX_MS)) return;
     const states = this.members.map(

@@ -18,7 +18,7 @@ import {
 afterEach(() => void vi.restoreAllMocks());
 
 const CASES = Object.entries(SILENCES).flatMap(([how, silence]) =>
-  ['the home', 'its stand-in', 'another member'].map((who, place) => ({
+  ['the home', 'its acting leader', 'another member'].map((who, place) => ({
     who,
     how,
     scene: silentMember(silence, place),
@@ -59,7 +59,7 @@ const CONTROLS = [
     property: NEEDS_MAJORITY,
   },
   {
-    mistake: 'a stand-in that takes weight before a majority has answered',
+    mistake: 'an acting leader that takes weight before a majority has answered',
     plant: () =>
       vi.spyOn(Weight.prototype, 'suspect').mockImplementation(function (this: Weight, member) {
         suspect.call(this, member);

@@ -75,7 +75,7 @@ export class VirtualProcess {
   }
 }
 
-/** Stands in for the object that `setTimeout` of Node returns. */
+/** Leads in place of the object that `setTimeout` of Node returns. */
 class VirtualTimer {
   readonly #process: VirtualProcess;
   #moment: Moment | undefined;

@@ -5,7 +5,7 @@ import type { Host } from '../host.ts';
 import type { World } from '../world.ts';
 import { type Conditions, roundTripMsOf, stepMsOf } from './slowness.ts';
 
-/** The time for what does not depend on the slowness: a stand-in that takes over, and one attempt in vain. */
+/** The time for what does not depend on the slowness: an acting leader that takes over, and one attempt in vain. */
 const BASE_MS = 2_000;
 /**
  * A round has two phases, each behind the commit of other writes, and waits as long for an earlier batch. A new floor

@@ -12,7 +12,7 @@ function setDisks(scene: Scene, ...timesMs: readonly number[]): void {
   for (const [at, { disk }] of scene.world.hosts.entries()) disk.commitDelayMs = timesMs[at] ?? 0;
 }
 
-/** Writes five registers a second, and repeats those that end as unknown. Returns their times, and who was in charge. */
+/** Writes five registers a second, and repeats those that end as unknown. Returns their times, and who was the leader. */
 async function writeFor(scene: Scene, seconds: number, member?: string) {
   const { timeline, hosts } = scene.world;
   const takers: string[] = [];
@@ -58,7 +58,7 @@ test('a home that has stepped aside still votes', () =>
     expect((await writeFor(scene, 10)).medianMs).toBeLessThan(3 * 450);
   }));
 
-test('a home that has stepped aside leaves the writes to a stand-in that answers slowly', () =>
+test('a home that has stepped aside leaves the writes to an acting leader that answers slowly', () =>
   measure(AS_SHIPPED, async (scene) => {
     setDisks(scene, 450);
     await writeFor(scene, 10);
@@ -89,7 +89,7 @@ test.each([
   }),
 );
 
-test('a stand-in raises the floor although a commit outlasts a heartbeat', () =>
+test('an acting leader raises the floor although a commit outlasts a heartbeat', () =>
   measure(AS_SHIPPED, async (scene) => {
     setDisks(scene, 0, 1_200, 1_200);
     scene.host('n1').vanish();

@@ -26,7 +26,7 @@ describe('each operation ends within a few steps of its majority', () => {
     },
   );
 
-  it('when the home is a little slow, and the disk of its stand-in is very slow', async () => {
+  it('when the home is a little slow, and the disk of its acting leader is very slow', async () => {
     expect([...explain(await simulateSlowness(934_171))]).toEqual([]);
   });
 

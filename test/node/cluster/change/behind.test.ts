@@ -57,7 +57,7 @@ describe('a member that serves, and is far behind when the members change', () =
 });
 
 describe('a home that returns', () => {
-  async function withStandIn(count: number, bytes: number) {
+  async function withActingLeader(count: number, bytes: number) {
     const world = await Changes.start(3);
     world.kill('n1');
     await world.until(() => world.host('n2').takesWrites);
@@ -66,7 +66,7 @@ describe('a home that returns', () => {
   }
 
   test('takes the writes as soon as it serves, if it lacks little', async () => {
-    const { world, n1 } = await withStandIn(20, 1_000);
+    const { world, n1 } = await withActingLeader(20, 1_000);
     world.run('n1');
     await world.until(() => n1.servesIn === 0, 5_000, 5);
     expect(n1.takesWrites).toBe(true);
@@ -74,7 +74,7 @@ describe('a home that returns', () => {
   });
 
   test('votes at once when it is far behind, and takes the writes when it has caught up', async () => {
-    const { world, names, n1 } = await withStandIn(400, 1);
+    const { world, names, n1 } = await withActingLeader(400, 1);
     world.loses = (from, _, message) => from === 'n1' && message.type === 'pull' && message.names !== undefined;
     world.run('n1');
     await world.until(() => n1.servesIn === 0);
@@ -90,7 +90,7 @@ describe('a home that returns', () => {
   });
 
   test.each([false, true])('leaves the writes while its link is slow (another epoch: %s)', async (hasChanged) => {
-    const { world, names, n1 } = await withStandIn(40, 10_000);
+    const { world, names, n1 } = await withActingLeader(40, 10_000);
     if (hasChanged) world.change('n2', {});
     await world.clock.pass(1_000);
     n1.bytesPerMs = SLOW_BYTES_PER_MS;
@@ -105,7 +105,7 @@ describe('a home that returns', () => {
   });
 
   test('takes the writes even on a slow link once nobody else does', async () => {
-    const { world, n1 } = await withStandIn(40, 10_000);
+    const { world, n1 } = await withActingLeader(40, 10_000);
     n1.bytesPerMs = SLOW_BYTES_PER_MS;
     world.run('n1');
     await world.until(() => n1.servesIn === 0);

@@ -40,7 +40,7 @@ function world() {
   const parts = {
     peers: { stop: vi.fn() },
     presence: { stop: vi.fn() },
-    inCharge: { stop: vi.fn(), setLeftBehind: vi.fn() },
+    leadership: { stop: vi.fn(), setLeftBehind: vi.fn() },
     proposer: { stop: vi.fn() },
     tasks: { handBack: vi.fn() },
     acceptor: { seal: vi.fn(() => sealing.then(() => store.seal())), stopVoting: vi.fn(), take: store.take },

@@ -19,7 +19,7 @@ interface Reading {
   readonly fail: (cause: Error) => void;
 }
 
-/** The stand-in n2, whose home has been away for long enough. Its acceptor, peers and journals are the test. */
+/** The acting leader n2, whose home has been away for long enough. Its acceptor, peers and journals are the test. */
 async function world() {
   const { context, clock, store, asked, failures } = contextOf({ self: 'n2', settings: { homeAwayMs: 1 } });
   const ownReports: ((report: FloorReport) => void)[] = [];
@@ -59,7 +59,7 @@ async function world() {
     for (const { end } of readings.splice(0)) end(isRead);
     await settled();
   };
-  floorRaiser.onCharge(true);
+  floorRaiser.onLeadership(true);
   await clock.pass(1);
   const state = () => states().floorRaiser;
   return {
@@ -78,14 +78,14 @@ async function world() {
   };
 }
 
-/** The same stand-in, once it has asked the members to raise their floors to `FLOOR`. */
+/** The same acting leader, once it has asked the members to raise their floors to `FLOOR`. */
 async function raising() {
   const made = await world();
   made.report(NO_BALLOT, 'n2', 'n3');
   return made;
 }
 
-describe('a stand-in raises the floor', () => {
+describe('an acting leader raises the floor', () => {
   test('only once a majority of admitted members answers, and above their floors', async () => {
     const { asked, state, report } = await world();
     report(ballotOf(4, 'n3'), 'n3', 'n3', 'stranger');
@@ -101,8 +101,8 @@ describe('a stand-in raises the floor', () => {
   test('not for a majority that answered before it was relieved', async () => {
     const { floorRaiser, clock, ownReports, state, report } = await world();
     report(NO_BALLOT, 'n3');
-    floorRaiser.onCharge(false);
-    floorRaiser.onCharge(true);
+    floorRaiser.onLeadership(false);
+    floorRaiser.onLeadership(true);
     await clock.pass(1);
     ownReports[0]?.({ floor: NO_BALLOT, commit: 7 });
     expect(state()).toBe('watching');
@@ -117,7 +117,7 @@ describe('a stand-in raises the floor', () => {
   });
 });
 
-describe('a stand-in opens at its floor', () => {
+describe('an acting leader opens at its floor', () => {
   test('once it has read the journals of a majority that promised it, up to their ends', async () => {
     const { readings, proposer, report, finishReading } = await raising();
     report(FLOOR, 'n2');
@@ -171,7 +171,7 @@ test('a late report on an earlier request promises nothing, but shows a rival', 
 test('a member that gives up the writes without an attempt leaves its openings alone', async () => {
   const { floorRaiser, proposer } = await world();
   proposer.opensAt = ballotOf(0, 'n2');
-  floorRaiser.onCharge(false);
+  floorRaiser.onLeadership(false);
   expect(proposer.opensAt).toEqual(ballotOf(0, 'n2'));
 });
 
@@ -184,7 +184,7 @@ test('a failure of the store while a journal is read stops the member', async ()
 });
 
 test.each<[string, (made: Awaited<ReturnType<typeof world>>) => void]>([
-  ['gives up the writes', ({ floorRaiser }) => floorRaiser.onCharge(false)],
+  ['gives up the writes', ({ floorRaiser }) => floorRaiser.onLeadership(false)],
   ['ends', ({ context }) => context.lifetime.end()],
 ])('a member that %s gives up its floor, and asks no more', async (_, stop) => {
   const made = await raising();

@@ -11,17 +11,17 @@ const { heartbeatMs, peerSilentMs } = DEFAULT_SETTINGS;
 function world(region: string | undefined) {
   const { context, clock, asked } = contextOf({ self: 'n3' });
   const takes: boolean[] = [];
-  const inCharge = { takesWrites: false, isAvailable: true };
+  const leadership = { takesWrites: false, isAvailable: true };
   const regions = new Regions(
     { ...context, transport: { ...context.transport, region }, takeRegionWrites: (one) => takes.push(one) },
-    { peers: { trusts: () => true }, inCharge, proposer: { isOpening: true } },
+    { peers: { trusts: () => true }, leadership, proposer: { isOpening: true } },
   );
   regions.start();
   const answer = (member: string, theirs: string, isOpening = false) => {
-    const report = { region: theirs, isInCharge: isOpening, isOpening };
+    const report = { region: theirs, isLeader: isOpening, isOpening };
     asked.findLast(({ to }) => to === member)?.answer({ type: 'region', sender: processOf(member), report });
   };
-  return { regions, context, clock, asked, takes, inCharge, answer };
+  return { regions, context, clock, asked, takes, leadership, answer };
 }
 
 test('a member takes its region once a majority answers, and passes to the one that opens', () => {
@@ -49,8 +49,8 @@ describe('it leaves its region to the others', () => {
     ['when its epoch ends', ({ context }) => context.lifetime.end()],
     [
       'when it stands aside',
-      ({ inCharge, regions }) => {
-        inCharge.isAvailable = false;
+      ({ leadership, regions }) => {
+        leadership.isAvailable = false;
         regions.review();
       },
     ],
@@ -69,6 +69,6 @@ test('a member whose NATS cluster has no name asks only after it was asked', asy
   const answers: PeerMessage[] = [];
   regions.hear((answer) => answers.push(answer));
   await clock.pass(heartbeatMs);
-  expect(answers).toMatchObject([{ report: { region: null, isInCharge: false, isOpening: false } }]);
+  expect(answers).toMatchObject([{ report: { region: null, isLeader: false, isOpening: false } }]);
   expect(asked.map(({ to }) => to)).toEqual(['n1', 'n2']);
 });

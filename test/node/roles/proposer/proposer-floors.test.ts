@@ -20,7 +20,7 @@ describe('states that were loaded before a floor was ready say nothing about it'
   });
 });
 
-describe('a stand-in', () => {
+describe('an acting leader', () => {
   test('opens at its floor until it gives that up', async () => {
     const { proposer, task, open, asked, prepared } = world({ self: 'n2' });
     const floor = proposer.newFloor();

@@ -8,7 +8,7 @@ import { lead, type OwnTerm } from '../../../../src/recipes/index.ts';
 const TICK_MS = 10;
 const PAUSE_MS_MIN = 50;
 
-const [servers = '', office = '', leaseMs] = process.argv.slice(2);
+const [servers = '', electionName = '', leaseMs] = process.argv.slice(2);
 /** All processes of a machine share this clock. */
 const nowMs = () => Number(process.hrtime.bigint()) / 1e6;
 const tell = (event: object) => writeSync(1, `${JSON.stringify({ ...event, atMs: nowMs() })}\n`);
@@ -32,7 +32,9 @@ const shutdown = new AbortController();
 process.on('SIGTERM', () => shutdown.abort());
 const lasting = { maxReconnectAttempts: -1, reconnectTimeWait: 200, waitOnFirstConnect: true, timeout: 5_000 };
 const registers = createRegisters(await connect({ servers, ...lasting }));
-await lead(registers, office, work, { signal: shutdown.signal, leaseMs: Number(leaseMs) }).catch((error: unknown) => {
-  if (error !== shutdown.signal.reason) throw error;
-});
+await lead(registers, electionName, work, { signal: shutdown.signal, leaseMs: Number(leaseMs) }).catch(
+  (error: unknown) => {
+    if (error !== shutdown.signal.reason) throw error;
+  },
+);
 process.exit();

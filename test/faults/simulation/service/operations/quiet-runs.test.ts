@@ -2,7 +2,7 @@ import { afterEach, assert, expect, test, vi } from 'vitest';
 import { LossDetector } from '../../../../../src/client/decisions/loss-detector.ts';
 import { Readiness } from '../../../../../src/node/readiness.ts';
 import { Announcer } from '../../../../../src/node/roles/announcer/announcer.ts';
-import { Stamps } from '../../../../../src/node/roles/announcer/stamps.ts';
+import { Sequencer } from '../../../../../src/node/roles/announcer/sequencer.ts';
 import { sample } from '../../../../support/long.ts';
 import { explainService } from '../command.ts';
 import { ENDS, IS_WATCHED } from './operation-judge.ts';
@@ -54,7 +54,7 @@ const CONTROLS = [
   {
     fault: linkFaults('n2')[2],
     mistake: 'a member that never suspects a loss',
-    plant: () => vi.spyOn(Stamps.prototype, 'suspectLoss').mockReturnValue(),
+    plant: () => vi.spyOn(Sequencer.prototype, 'suspectLoss').mockReturnValue(),
     property: IS_WATCHED,
   },
   {
@@ -81,7 +81,7 @@ const CONTROLS = [
   },
   {
     fault: reconnectBesideCut(),
-    mistake: 'a home that trusts the last announcements of its stand-ins after a reconnect',
+    mistake: 'a home that trusts the last announcements of its acting leaders after a reconnect',
     plant: () => vi.spyOn(Announcer.prototype, 'onTakeOver').mockReturnValue(),
     property: IS_WATCHED,
   },

@@ -119,7 +119,7 @@ export function linkFaults(member: string): SingleFault[] {
 
 /**
  * Returns a double fault: all members lose NATS for a second, so each takes its region's writes. They reconnect while
- * the link between the two stand-ins is still cut.
+ * the link between the two acting leaders is still cut.
  */
 export function reconnectBesideCut(): SingleFault {
   const arm = duringWrite(async (world) => {

@@ -1,9 +1,9 @@
 import { setup } from 'xstate';
 
-export type InChargeState =
+export type LeadershipState =
   | 'joining'
   | 'following'
-  | 'standingIn'
+  | 'actingLeader'
   | 'leading'
   | 'cutOff'
   | 'standingAside'
@@ -11,15 +11,15 @@ export type InChargeState =
   | 'left';
 
 /** The states in which a member subscribes to the clients' writes. */
-export const TAKING_WRITES: ReadonlySet<InChargeState> = new Set(['standingIn', 'leading', 'handingOver']);
+export const TAKING_WRITES: ReadonlySet<LeadershipState> = new Set(['actingLeader', 'leading', 'handingOver']);
 
-export interface InChargeInput {
+export interface LeadershipInput {
   /** Whether this member is the home, which is first in the succession. */
   readonly isHome: boolean;
-  readonly onEnter: (state: InChargeState) => void;
+  readonly onEnter: (state: LeadershipState) => void;
 }
 
-export type InChargeEvent =
+export type LeadershipEvent =
   /** This member serves. */
   | { type: 'SERVING' }
   /** No member ahead in the succession takes the writes. */
@@ -28,7 +28,7 @@ export type InChargeEvent =
   | { type: 'AHEAD_BACK' }
   /** This member cannot serve, and another member takes the writes. */
   | { type: 'CUT_OFF' }
-  /** This member copies from a later epoch, or is a returning home that would be slower than its stand-in. */
+  /** This member copies from a later epoch, or is a returning home that would be slower than its acting leader. */
   | { type: 'STAND_ASIDE' }
   /** The reason to leave the writes to others has passed. */
   | { type: 'NEEDED' }
@@ -44,23 +44,23 @@ const HAND_OVER_TIMEOUT_MS = 600;
 
 const TAKE_PART = [{ guard: 'isHome', target: 'leading' }, { target: 'following' }] as const;
 
-const enter = (state: InChargeState) => ({ type: 'enter', params: { state } }) as const;
+const enter = (state: LeadershipState) => ({ type: 'enter', params: { state } }) as const;
 
 /**
  * Decides whether this member takes the clients' writes. For speed, only one member should. Two of them are
  * safe: they are two competing proposers, and round 0 belongs to the home alone.
  */
-export const inChargeMachine = setup({
+export const leadershipMachine = setup({
   types: {
-    context: {} as InChargeInput,
-    events: {} as InChargeEvent,
-    input: {} as InChargeInput,
+    context: {} as LeadershipInput,
+    events: {} as LeadershipEvent,
+    input: {} as LeadershipInput,
   },
   guards: { isHome: ({ context }) => context.isHome },
-  actions: { enter: ({ context }, { state }: { state: InChargeState }) => context.onEnter(state) },
+  actions: { enter: ({ context }, { state }: { state: LeadershipState }) => context.onEnter(state) },
   delays: { handOverTimeout: HAND_OVER_TIMEOUT_MS },
 }).createMachine({
-  id: 'inCharge',
+  id: 'leadership',
   context: ({ input }) => input,
   initial: 'joining',
   on: { LEAVING: '.left' },
@@ -72,11 +72,11 @@ export const inChargeMachine = setup({
     following: {
       description: 'A member ahead in the succession takes the writes.',
       entry: enter('following'),
-      on: { AHEAD_GONE: 'standingIn', CUT_OFF: 'cutOff', STAND_ASIDE: 'standingAside' },
+      on: { AHEAD_GONE: 'actingLeader', CUT_OFF: 'cutOff', STAND_ASIDE: 'standingAside' },
     },
-    standingIn: {
+    actingLeader: {
       description: 'No member ahead takes the writes, so this one does.',
-      entry: enter('standingIn'),
+      entry: enter('actingLeader'),
       on: { AHEAD_BACK: 'following', CUT_OFF: 'cutOff', STAND_ASIDE: 'standingAside', HAND_OVER: 'handingOver' },
     },
     leading: {

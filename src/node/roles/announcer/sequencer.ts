@@ -1,11 +1,11 @@
-import { familyOf, REPEATED, type Stamp } from '../../../common/contract/announcement-stamp.ts';
+import { familyOf, REPEATED, type SequenceHeader } from '../../../common/contract/sequence-header.ts';
 import type { Clock, Random } from '../../../common/ports.ts';
 
 /** The most families of names that are numbered. Beyond it the numbers restart, which watchers take for no loss. */
 const FAMILIES_MAX = 4_096;
 
-/** Makes the stamps of a process's announcements. */
-export class Stamps {
+/** Makes the sequence headers of a process's announcements. */
+export class Sequencer {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #random: Random;
   readonly #numbers = new Map<string, number>();
@@ -17,26 +17,26 @@ export class Stamps {
     this.#random = random;
   }
 
-  /** Makes all further stamps say that announcements before a time may not have arrived. */
+  /** Makes all further sequence headers say that announcements before a time may not have arrived. */
   suspectLoss(atMs = this.#clock.now()): void {
     this.#suspectedAtMs = Math.max(atMs, this.#suspectedAtMs ?? atMs);
     this.#series = undefined;
     this.#numbers.clear();
   }
 
-  next(name: string): Stamp {
+  next(name: string): SequenceHeader {
     if (this.#numbers.size > FAMILIES_MAX) this.#numbers.clear();
     const family = familyOf(name);
     const number = 1 + (this.#numbers.get(family) ?? 0);
     this.#numbers.set(family, number);
-    return this.#stamp(number);
+    return this.#sequenceHeader(number);
   }
 
-  repeated(): Stamp {
-    return this.#stamp(REPEATED);
+  repeated(): SequenceHeader {
+    return this.#sequenceHeader(REPEATED);
   }
 
-  #stamp(number: number): Stamp {
+  #sequenceHeader(number: number): SequenceHeader {
     this.#series ??= Math.floor(this.#random() * 2 ** 32).toString(36);
     const suspectedMs = this.#suspectedAtMs === undefined ? undefined : this.#clock.now() - this.#suspectedAtMs;
     return { series: this.#series, number, suspectedMs };

@@ -6,13 +6,13 @@ import { dirname } from 'node:path';
  * Linux gives the next write a new time stamp, which the sync then has to save too. Whenever it cannot tell, it says no.
  */
 
-/** A store that has paused for longer takes no quick look: the end of its log may have left the cache of the system. */
+/** A store that has paused for longer takes no fast check: the end of its log may have left the cache of the system. */
 const BUSY_MS = 100;
 /** Two changes within one tick of the file system's clock can leave the same time stamp. */
 const TICK_MS = 50;
 const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK, O_NOATIME } = constants;
 
-export class QuickLook {
+export class FastFileCheck {
   readonly #log: string;
   readonly #bytes = new Uint8Array(2);
   /** SQLite has no lock on the log, so closing this drops none. Null if it is closed, or cannot be opened. */

@@ -1,15 +1,15 @@
 import type { Host } from './host.ts';
 import type { World } from './world.ts';
 
-/** So long who is in charge must stay so. */
+/** So long who is the leader must stay so. */
 const STEADY_MS = 1_000;
-/** So long it may take until the right member is in charge. */
+/** So long it may take until the right member is the leader. */
 const SETTLE_MAX_MS = 20_000;
 /** So long members may take until they hold nearly all that the others do. */
 const COMPARE_MAX_MS = 60_000;
 
 /** Who takes the clients' writes, and whether that is the right member. */
-export class Charges {
+export class Leaders {
   readonly #world: World;
   /** Whether a question and its answer take less time than a member is given to answer. */
   readonly #isSteady: boolean;
@@ -24,8 +24,8 @@ export class Charges {
     return this.#world.hosts.filter(({ takesWrites }) => takesWrites).map(({ member }) => member);
   }
 
-  get isHomeInCharge(): boolean {
-    return this.#isInCharge(this.#world.roster.home);
+  get isHomeLeader(): boolean {
+    return this.#isLeader(this.#world.roster.home);
   }
 
   /**
@@ -36,7 +36,7 @@ export class Charges {
     const { network, hosts, roster, options } = this.#world;
     const { homeAwayMs } = options.settings;
     // A change of members that an operator had asked for may only begin now.
-    await this.#expectInCharge(() => roster.home, 'the home');
+    await this.#expectLeader(() => roster.home, 'the home');
     await this.#settle();
     await this.#takeAway('is down', {
       go: (home) => home.vanish(),
@@ -61,7 +61,7 @@ export class Charges {
     return hosts.find(({ member }) => member === roster.members[1]) as Host;
   }
 
-  #isInCharge({ member }: Host): boolean {
+  #isLeader({ member }: Host): boolean {
     const [first, ...others] = this.takers;
     return first === member && others.length === 0;
   }
@@ -72,9 +72,9 @@ export class Charges {
     const { home } = roster;
     const deputy = this.#deputy;
     go(home);
-    await this.#expectInCharge(() => deputy, `the deputy of a home that ${how}`);
+    await this.#expectLeader(() => deputy, `the deputy of a home that ${how}`);
     comeBack(home);
-    await this.#expectInCharge(() => roster.home, `the home after one ${how}`);
+    await this.#expectLeader(() => roster.home, `the home after one ${how}`);
   }
 
   /** Keeps the home away until its deputy writes in one round trip, and then waits until the home does so again. */
@@ -90,7 +90,7 @@ export class Charges {
       this.#violated(`${deputy.member} does not, although ${home.member} stays away`);
     }
     home.comeBack();
-    await this.#expectInCharge(() => home, 'a home that has returned');
+    await this.#expectLeader(() => home, 'a home that has returned');
     if (!(await timeline.pass(timeline.nowMs + raiseMs, () => home.writesInOneRoundTrip))) {
       this.#violated(`${home.member} does not after its return`);
     }
@@ -100,12 +100,12 @@ export class Charges {
   /** Waits until a change of members that had begun is over. */
   async #settle(): Promise<void> {
     const { roster, timeline } = this.#world;
-    await timeline.pass(timeline.nowMs + SETTLE_MAX_MS, () => roster.isSettled && this.isHomeInCharge);
+    await timeline.pass(timeline.nowMs + SETTLE_MAX_MS, () => roster.isSettled && this.isHomeLeader);
   }
 
-  async #expectInCharge(member: () => Host, who: string): Promise<void> {
+  async #expectLeader(member: () => Host, who: string): Promise<void> {
     const { timeline, flag } = this.#world;
-    const isAlone = () => this.#isInCharge(member());
+    const isAlone = () => this.#isLeader(member());
     const endMs = timeline.nowMs + SETTLE_MAX_MS;
     while (await timeline.pass(endMs, isAlone)) {
       const isOver = this.#isSteady && (await timeline.pass(timeline.nowMs + STEADY_MS, () => !isAlone()));
@@ -116,6 +116,6 @@ export class Charges {
   }
 
   #violated(detail: string): void {
-    this.#world.flag({ property: 'the member in charge regains one round trip', register: null, detail });
+    this.#world.flag({ property: 'the leader regains one round trip', register: null, detail });
   }
 }

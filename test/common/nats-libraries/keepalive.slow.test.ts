@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectCore } from '@nats-io/transport-node';
 import { type ConnectionOptions, connect, type NatsConnection } from 'nats';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { type Beating, Pulse } from '../../../src/common/nats-libraries/pulse.ts';
+import { Keepalive, type Pingable } from '../../../src/common/nats-libraries/keepalive.ts';
 import { type NatsServer, startNatsServer } from '../../support/nats-server.ts';
 import { undo } from '../../support/undo.ts';
 import { openWire, type Wire } from '../../support/wire.ts';
@@ -27,7 +27,7 @@ async function connected(wire: Wire, options: ConnectionOptions = {}): Promise<N
   return connection;
 }
 
-async function untilBack(connection: Pick<Beating, 'status'>): Promise<void> {
+async function untilBack(connection: Pick<Pingable, 'status'>): Promise<void> {
   for await (const { type } of connection.status()) if (type === 'reconnect') return;
 }
 
@@ -36,14 +36,14 @@ describe('a server that falls silent without closing anything', () => {
     const wire = await openWire(first.port);
     const connection = await connected(wire);
     const told: boolean[] = [];
-    Pulse.of(connection).watch({ onSilent: (isDropped) => told.push(isDropped) });
+    Keepalive.of(connection).watch({ onSilent: (isDropped) => told.push(isDropped) });
     const back = untilBack(connection);
     wire.hold();
     for (let sent = 0; sent < 40; sent += 1) connection.publish('a', new Uint8Array(1_000_000));
     await back;
     expect(connection.getServer()).toBe(`127.0.0.1:${second.port}`);
     expect(told).toEqual([true]);
-    expect(Pulse.of(connection).isSilent).toBe(false);
+    expect(Keepalive.of(connection).isSilent).toBe(false);
   });
 
   test('is given up no later because a backlog begins meanwhile', async () => {
@@ -58,7 +58,7 @@ describe('a server that falls silent without closing anything', () => {
       if (ticks === 3) for (let sent = 0; sent < 40; sent += 1) connection.publish('a', new Uint8Array(1_000_000));
       return stats();
     };
-    await new Promise((onSilent) => Pulse.of(connection).watch({ onSilent }));
+    await new Promise((onSilent) => Keepalive.of(connection).watch({ onSilent }));
     expect(ticks).toBe(6);
   });
 
@@ -72,7 +72,7 @@ describe('a server that falls silent without closing anything', () => {
     wire.hold();
     // Each pause begins before a tick and ends after it.
     for (let tries = 0; tries < 4 && !isBack; tries += 1) {
-      const unwatch = Pulse.of(connection).watch();
+      const unwatch = Keepalive.of(connection).watch();
       await sleep(2_950);
       unwatch();
       await sleep(200);
@@ -85,7 +85,7 @@ describe('a server that falls silent without closing anything', () => {
     const servers = [wire.url, second.url];
     const connection = await connectCore({ servers, noRandomize: true, timeout: 500 });
     undo.add(() => connection.close());
-    Pulse.of(connection).watch();
+    Keepalive.of(connection).watch();
     const back = untilBack(connection);
     wire.hold();
     await back;
@@ -95,21 +95,21 @@ describe('a server that falls silent without closing anything', () => {
   test('is told of where nothing can end the connection, and again once it is heard', async () => {
     const wire = await openWire(first.port);
     const connection = await connected(wire);
-    const bare: Beating = {
+    const bare: Pingable = {
       flush: () => connection.flush(),
       status: () => connection.status(),
       closed: () => connection.closed(),
     };
     const told: unknown[] = [];
     const heard = new Promise<void>((resolve) => {
-      Pulse.of(bare).watch({ onSilent: (isDropped) => told.push(isDropped), onHeard: resolve });
+      Keepalive.of(bare).watch({ onSilent: (isDropped) => told.push(isDropped), onHeard: resolve });
     });
     wire.hold();
     await expect.poll(() => told, { timeout: 20_000 }).toEqual([false]);
-    expect(Pulse.of(bare).isSilent).toBe(true);
+    expect(Keepalive.of(bare).isSilent).toBe(true);
     wire.heal();
     await heard;
-    expect(Pulse.of(bare).isSilent).toBe(false);
+    expect(Keepalive.of(bare).isSilent).toBe(false);
     expect(told).toEqual([false]);
   });
 });
@@ -126,7 +126,7 @@ describe('a connection is kept', () => {
       reconnectTimeWait: 100,
     });
     undo.add(() => connection.close());
-    Pulse.of(connection).watch();
+    Keepalive.of(connection).watch();
     const back = untilBack(connection);
     wire.hold();
     await expect.poll(() => wire.connections, { timeout: 20_000 }).toBeGreaterThan(3);
@@ -142,7 +142,7 @@ describe('a connection is kept', () => {
     const wire = await openWire(first.port);
     wire.set({ delayMs: 600 });
     const connection = await connected(wire, { timeout: 10_000 });
-    Pulse.of(connection).watch();
+    Keepalive.of(connection).watch();
     await sleep(LONG_MS);
     const endMs = performance.now() + LONG_MS;
     while (performance.now() < endMs);
@@ -155,7 +155,7 @@ describe('a connection is kept', () => {
     const wire = await openWire(first.port);
     wire.set({ bytesPerSecond: 100_000 });
     const connection = await connected(wire);
-    Pulse.of(connection).watch();
+    Keepalive.of(connection).watch();
     const subscription = connection.subscribe('a', { max: 1 });
     await connection.flush();
     const publisher = await connect({ servers: first.url });
@@ -169,7 +169,7 @@ describe('a connection is kept', () => {
     const wire = await openWire(first.port);
     wire.set({ bytesPerSecond: 5_000_000 });
     const connection = await connected(wire);
-    Pulse.of(connection).watch();
+    Keepalive.of(connection).watch();
     for (let sent = 0; sent < 50; sent += 1) {
       connection.publish('a', new Uint8Array(1_000_000));
       await sleep(1);
@@ -181,10 +181,10 @@ describe('a connection is kept', () => {
   test('without a question where nobody waits for messages', async () => {
     const wire = await openWire(first.port);
     const connection = await connected(wire);
-    Pulse.of(connection).watch()();
+    Keepalive.of(connection).watch()();
     wire.hold();
     await sleep(LONG_MS);
     expect(wire.connections).toBe(1);
-    expect(Pulse.of(connection).isSilent).toBe(false);
+    expect(Keepalive.of(connection).isSilent).toBe(false);
   });
 });

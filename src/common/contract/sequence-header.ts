@@ -3,12 +3,12 @@
  * the announcements themselves carry what it needs to notice a loss. See "Announcements" in docs/internals/PROTOCOL.md.
  */
 
-export const STAMP_HEADER = 'Register-Stamp';
+export const SEQUENCE_HEADER = 'Register-Stamp';
 
-/** The `number` of a decision that is repeated only to carry its stamp. */
+/** The `number` of a decision that is repeated only to carry its sequence header. */
 export const REPEATED = 0;
 
-export interface Stamp {
+export interface SequenceHeader {
   /** Identifies the announcements of one process, until it next suspects a loss. */
   readonly series: string;
   /** Counts those of the series that have the same `familyOf`, from 1. */
@@ -17,12 +17,12 @@ export interface Stamp {
   readonly suspectedMs: number | undefined;
 }
 
-export function formatStamp({ series, number, suspectedMs }: Stamp): string {
+export function formatSequenceHeader({ series, number, suspectedMs }: SequenceHeader): string {
   return suspectedMs === undefined ? `${series} ${number}` : `${series} ${number} ${Math.floor(suspectedMs)}`;
 }
 
-/** Returns undefined for anything else than a stamp. Later releases may add fields. */
-export function parseStamp(text: string): Stamp | undefined {
+/** Returns undefined for anything else than a sequence header. Later releases may add fields. */
+export function parseSequenceHeader(text: string): SequenceHeader | undefined {
   const [, series, number, suspectedMs] = /^(\w+) (\d+)(?: (\d+))?/.exec(text) ?? [];
   if (series === undefined) return undefined;
   return { series, number: Number(number), suspectedMs: suspectedMs === undefined ? undefined : Number(suspectedMs) };

@@ -5,9 +5,9 @@ import type { Connection } from '../connection.ts';
  * oldest request on that subject, which may have been delivered. So a denial is certain only if all requests that
  * were in flight together were denied: then there were as many errors as requests.
  *
- * A spell is the requests on one subject, from the first one in flight until there are none.
+ * A busy period is the requests on one subject, from the first one in flight until there are none.
  */
-export class Spell {
+export class BusyPeriod {
   readonly #onOver: () => void;
   #out = 0;
   #areAllDenied = true;
@@ -43,5 +43,5 @@ export class Spell {
   }
 }
 
-/** The spells of each connection by their subjects. All registers over a connection share them. */
-export const spellsOf = new WeakMap<Connection, Map<string, Spell>>();
+/** The busy periods of each connection by their subjects. All registers over a connection share them. */
+export const busyPeriodsOf = new WeakMap<Connection, Map<string, BusyPeriod>>();

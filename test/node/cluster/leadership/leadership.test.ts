@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { PeerMessage, Received, Transport } from '../../../../src/common/ports.ts';
 import { DEFAULT_SETTINGS } from '../../../../src/common/settings.ts';
-import { InCharge } from '../../../../src/node/cluster/leadership/in-charge.ts';
+import { Leadership } from '../../../../src/node/cluster/leadership/leadership.ts';
 import { type Asked, contextOf, live } from '../../../support/member/context.ts';
 import { ManualClock, settled } from '../../../support/member/manual-clock.ts';
 
@@ -10,7 +10,7 @@ const MEMBERS = ['n1', 'n2', 'n3'];
 
 let clock: ManualClock;
 /** Those whose messages arrive, and to whom messages do; the others are silent. */
-let members: Map<string, InCharge>;
+let members: Map<string, Leadership>;
 /** Those that the transport knows to be absent. */
 let absent: Set<string>;
 let strangers: Set<string>;
@@ -52,22 +52,22 @@ function alone(self: string, succession: readonly string[] = MEMBERS, transport:
       return !cutOff.has(self);
     },
   };
-  const inCharge = new InCharge(context, succession, peers, peers);
-  const states = live(context, inCharge.child);
+  const leadership = new Leadership(context, succession, peers, peers);
+  const states = live(context, leadership.child);
   /** Who has been asked since this was last called. */
   const asked = () => kit.asked.splice(0).map(({ to }) => to);
   /** What it answers to one that asks whether the writes are looked after. */
   const probe = () => {
     const answers: unknown[] = [];
-    inCharge.hear({ type: 'probe', sender: sender('n9') }, (answer) => {
+    leadership.hear({ type: 'probe', sender: sender('n9') }, (answer) => {
       answers.push(answer.type === 'charge' && answer.hasWriter);
     });
     return answers;
   };
-  return { ...kit, inCharge, asks: kit.asked, asked, probe, state: () => states().inCharge };
+  return { ...kit, leadership, asks: kit.asked, asked, probe, state: () => states().leadership };
 }
 
-function member(self: string, succession: readonly string[] = MEMBERS): InCharge {
+function member(self: string, succession: readonly string[] = MEMBERS): Leadership {
   const ask = (to: string, message: Received, onAnswer: (answer: PeerMessage) => void) => {
     let listening = true;
     clock.setTimeout(() => {
@@ -84,7 +84,7 @@ function member(self: string, succession: readonly string[] = MEMBERS): InCharge
       for (const stop of stops) stop();
     };
   };
-  const { inCharge } = alone(self, succession, {
+  const { leadership } = alone(self, succession, {
     tell: (message) => void askAll(message, () => undefined),
     ask: askAll,
     askOne: (to, message, onAnswer, onNobody) => {
@@ -93,12 +93,12 @@ function member(self: string, succession: readonly string[] = MEMBERS): InCharge
       return ask(to, message, onAnswer);
     },
   });
-  members.set(self, inCharge);
-  return inCharge;
+  members.set(self, leadership);
+  return leadership;
 }
 
 /** Members that serve, in this order. */
-function serving(...names: string[]): InCharge[] {
+function serving(...names: string[]): Leadership[] {
   const made = names.map((name) => member(name));
   for (const one of made) one.start();
   return made;
@@ -151,7 +151,7 @@ describe('a member that hears no majority', () => {
     // It must not replace the home the moment that a majority is back.
   });
 
-  test('takes them again once the member that stood in for it is gone', async () => {
+  test('takes them again once the member that led in place of it is gone', async () => {
     serving('n1', 'n2', 'n3');
     cutOff.add('n1');
     await clock.pass(10 * probeDelayMs);
@@ -170,38 +170,38 @@ describe('a member that hears no majority', () => {
   });
 
   test('leaves them to the others if NATS denies it their messages', async () => {
-    const { inCharge } = alone('n1', MEMBERS, { isDenied: true });
-    inCharge.start();
-    expect(inCharge.takesWrites).toBe(true);
+    const { leadership } = alone('n1', MEMBERS, { isDenied: true });
+    leadership.start();
+    expect(leadership.takesWrites).toBe(true);
     cutOff.add('n1');
     await clock.pass(probeDelayMs);
-    expect(inCharge.takesWrites).toBe(false);
+    expect(leadership.takesWrites).toBe(false);
   });
 });
 
-test('a home that is slow to answer is stood in for once, and not again and again', async () => {
+test('a home that is slow to answer is replaced as leader once, and not again and again', async () => {
   serving('n1', 'n2', 'n3');
   await clock.pass(chargeSilentMs);
   answerMs = 1.5 * chargeSilentMs;
-  let [changes, isStandingIn] = [0, false];
+  let [changes, isActingLeader] = [0, false];
   for (let ms = 0; ms < 20 * chargeSilentMs; ms += 5) {
     await clock.pass(5);
-    if (taking().includes('n2') === isStandingIn) continue;
-    isStandingIn = !isStandingIn;
+    if (taking().includes('n2') === isActingLeader) continue;
+    isActingLeader = !isActingLeader;
     changes += 1;
   }
-  expect({ changes, isStandingIn }).toEqual({ changes: 2, isStandingIn: false });
+  expect({ changes, isActingLeader }).toEqual({ changes: 2, isActingLeader: false });
 });
 
 describe('a home that is down', () => {
-  test('is stood in for at once where the transport says that nobody is there', async () => {
+  test('is replaced as leader at once where the transport says that nobody is there', async () => {
     absent.add('n1');
     serving('n2', 'n3');
     await clock.pass(5);
     expect(taking()).toEqual(['n2']);
   });
 
-  test('is stood in for once it kept silent for long, by its first deputy alone', async () => {
+  test('is replaced as leader once it kept silent for long, by its first deputy alone', async () => {
     serving('n2', 'n3');
     await clock.pass(probeDelayMs);
     expect(taking()).toEqual([]);
@@ -211,7 +211,7 @@ describe('a home that is down', () => {
     expect(taking()).toEqual(['n2']);
   });
 
-  test('is stood in for by its second deputy once the first is gone too', async () => {
+  test('is replaced as leader by its second deputy once the first is gone too', async () => {
     serving('n2', 'n3');
     await clock.pass(2 * chargeSilentMs);
     members.delete('n2');
@@ -219,7 +219,7 @@ describe('a home that is down', () => {
     expect(taking()).toEqual(['n3']);
   });
 
-  test('is stood in for no longer as soon as it says that it serves', async () => {
+  test('is replaced as leader no longer as soon as it says that it serves', async () => {
     serving('n2', 'n3');
     await clock.pass(2 * chargeSilentMs);
     serving('n1');
@@ -228,7 +228,7 @@ describe('a home that is down', () => {
   });
 });
 
-test('a member that joins does not answer, so that the one behind it stands in', async () => {
+test('a member that joins does not answer, so that the one behind it acts as leader', async () => {
   member('n1');
   serving('n2');
   await clock.pass(2 * chargeSilentMs);
@@ -244,43 +244,43 @@ test('the answers of strangers do not count', async () => {
 
 describe('whether the writes are looked after', () => {
   test('is not answered by one that does not know yet, and is once it does', () => {
-    const { inCharge, asks, probe } = alone('n2');
+    const { leadership, asks, probe } = alone('n2');
     expect(probe()).toEqual([]);
-    inCharge.start();
+    leadership.start();
     expect(probe()).toEqual([]);
     asks[0]?.answer(charge('n1', true));
     expect(probe()).toEqual([true]);
   });
 
-  test('is affirmed by one that takes them, the home or who stands in for it, and denied by one that leaves', () => {
+  test('is affirmed by one that takes them, the home or who leads in place of it, and denied by one that leaves', () => {
     const home = alone('n1');
-    home.inCharge.start();
+    home.leadership.start();
     expect(home.probe()).toEqual([true]);
-    void home.inCharge.handOver();
+    void home.leadership.handOver();
     expect(home.probe()).toEqual([false]);
     const deputy = alone('n2');
-    deputy.inCharge.start();
+    deputy.leadership.start();
     deputy.asks[0]?.nobody();
     expect(deputy.probe()).toEqual([true]);
   });
 
   test('is not known any more of one that was up and has fallen silent, until somebody is found to do it', async () => {
-    const { inCharge, asks, probe } = alone('n3');
-    inCharge.start();
+    const { leadership, asks, probe } = alone('n3');
+    leadership.start();
     asks[0]?.answer(charge('n2', true));
     expect(probe()).toEqual([true]);
     await clock.pass(chargeSilentMs + 1);
     expect(probe()).toEqual([]);
-    expect(inCharge.takesWrites).toBe(false);
+    expect(leadership.takesWrites).toBe(false);
     asks.findLast(({ to }) => to === 'n1')?.answer(charge('n1', true));
     expect(probe()).toEqual([true]);
   });
 });
 
 describe('a member ahead that says that nobody looks after the writes', () => {
-  test('is gone at once: the one ahead of it is asked, and stood in for where nobody is there', () => {
-    const { inCharge, asks, asked, state } = alone('n3');
-    inCharge.start();
+  test('is gone at once: the one ahead of it is asked, and led in place of where nobody is there', () => {
+    const { leadership, asks, asked, state } = alone('n3');
+    leadership.start();
     const [first] = asks;
     expect(asked()).toEqual(['n2']);
     first?.answer(charge('n2', false));
@@ -288,12 +288,12 @@ describe('a member ahead that says that nobody looks after the writes', () => {
     const [, second] = asks;
     expect(asked()).toEqual(['n2', 'n1']);
     second?.nobody();
-    expect(state()).toBe('standingIn');
+    expect(state()).toBe('actingLeader');
   });
 
-  test('ends nothing of one that is not in charge: it asks on', async () => {
-    const { inCharge, asks, asked } = alone('n3');
-    inCharge.start();
+  test('ends nothing of one that is not the leader: it asks on', async () => {
+    const { leadership, asks, asked } = alone('n3');
+    leadership.start();
     asks[0]?.answer(charge('n2', false));
     asks.find(({ to }) => to === 'n1')?.answer(charge('n1', true));
     asked();
@@ -306,36 +306,36 @@ describe('of the members beyond the nearest that is up', () => {
   /** n3, which n2 has told that it is back after what it found of n1. */
   function back(findOut: (asked: Asked | undefined) => void) {
     const made = alone('n3');
-    made.inCharge.start();
+    made.leadership.start();
     made.asks[0]?.nobody();
     findOut(made.asks.find(({ to }) => to === 'n1'));
-    made.inCharge.hear(charge('n2', true), () => undefined);
+    made.leadership.hear(charge('n2', true), () => undefined);
     made.asks.length = 0;
     return made;
   }
 
-  test('one that was gone has to be asked again before it is stood in for', () => {
-    const { inCharge, asks, state } = back((asked) => asked?.nobody());
+  test('one that was gone has to be asked again before it is replaced as leader', () => {
+    const { leadership, asks, state } = back((asked) => asked?.nobody());
     expect(state()).toBe('following');
-    inCharge.hear(charge('n2', false), () => undefined);
+    leadership.hear(charge('n2', false), () => undefined);
     expect(state()).toBe('following');
     asks.find(({ to }) => to === 'n1')?.nobody();
-    expect(state()).toBe('standingIn');
+    expect(state()).toBe('actingLeader');
   });
 
   test('one that was up has to say so again before anybody is told', () => {
-    const { inCharge, asks, probe } = back((asked) => asked?.answer(charge('n1', true)));
-    inCharge.hear(charge('n2', false), () => undefined);
+    const { leadership, asks, probe } = back((asked) => asked?.answer(charge('n1', true)));
+    leadership.hear(charge('n2', false), () => undefined);
     expect(probe()).toEqual([]);
     asks.find(({ to }) => to === 'n1')?.answer(charge('n1', true));
     expect(probe()).toEqual([true]);
   });
 
   test('none is asked, nor listened to', async () => {
-    const { inCharge, asked, asks } = alone('n3');
-    inCharge.start();
+    const { leadership, asked, asks } = alone('n3');
+    leadership.start();
     asks[0]?.nobody();
-    inCharge.hear(charge('n2', true), () => undefined);
+    leadership.hear(charge('n2', true), () => undefined);
     expect(asks.filter(({ to }) => to === 'n1').map(({ isStopped }) => isStopped)).toEqual([true]);
     asked();
     await clock.pass(probeDelayMs);
@@ -344,12 +344,12 @@ describe('of the members beyond the nearest that is up', () => {
 });
 
 test('one that takes the writes says so, to its own service and to all the others, and says when it does no longer', () => {
-  const { inCharge, asks, told, events } = alone('n2');
-  inCharge.start();
+  const { leadership, asks, told, events } = alone('n2');
+  leadership.start();
   expect([told, events]).toEqual([[], []]);
   asks[0]?.nobody();
   expect(told).toEqual([charge('n2', true)]);
-  inCharge.hear(charge('n1', true), () => undefined);
+  leadership.hear(charge('n1', true), () => undefined);
   expect(events).toEqual([
     { type: 'charge', takesWrites: true },
     { type: 'charge', takesWrites: false },
@@ -358,8 +358,8 @@ test('one that takes the writes says so, to its own service and to all the other
 });
 
 test('answers are listened for to a bounded number of questions, whatever becomes of them', async () => {
-  const { inCharge, asks } = alone('n2');
-  inCharge.start();
+  const { leadership, asks } = alone('n2');
+  leadership.start();
   await clock.pass(100 * probeDelayMs);
   expect(asks.length).toBeGreaterThan(50);
   expect(asks.filter(({ isStopped }) => !isStopped)).toHaveLength(24);
@@ -412,7 +412,7 @@ describe('a member that leaves', () => {
     expect(taking()).toEqual([]);
   });
 
-  test('and stands in has left as soon as its successor, which had to look first, says that it takes them', async () => {
+  test('and acts as leader has left as soon as its successor, which had to look first, says that it takes them', async () => {
     absent.add('n1');
     const [deputy] = serving('n2', 'n3');
     await clock.pass(probeDelayMs);
@@ -436,27 +436,27 @@ describe('a member that leaves', () => {
   });
 
   test('asks nobody any more, and takes them in no case', async () => {
-    const { inCharge, asked } = alone('n2');
-    inCharge.start();
-    await inCharge.handOver();
+    const { leadership, asked } = alone('n2');
+    leadership.start();
+    await leadership.handOver();
     asked();
-    inCharge.hear(charge('n1', false), () => undefined);
-    inCharge.start();
+    leadership.hear(charge('n1', false), () => undefined);
+    leadership.start();
     await clock.pass(3 * chargeSilentMs);
-    expect([asked(), inCharge.takesWrites]).toEqual([[], false]);
+    expect([asked(), leadership.takesWrites]).toEqual([[], false]);
   });
 });
 
 test('a probe that cannot be sent does not end the watch', async () => {
   let isBroken = true;
-  const { inCharge } = alone('n2', MEMBERS, {
+  const { leadership } = alone('n2', MEMBERS, {
     askOne: () => {
       if (isBroken) throw new Error('the connection is closed');
       return () => undefined;
     },
   });
-  expect(() => inCharge.start()).toThrow('closed');
+  expect(() => leadership.start()).toThrow('closed');
   isBroken = false;
   await clock.pass(2 * chargeSilentMs);
-  expect(inCharge.takesWrites).toBe(true);
+  expect(leadership.takesWrites).toBe(true);
 });

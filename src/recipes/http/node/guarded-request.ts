@@ -14,7 +14,10 @@ interface Additions {
 }
 
 /** One request whose handler writes to a response of Node. */
-export class NodePassage<Request extends NodeRequest = NodeRequest, Response extends NodeResponse = NodeResponse> {
+export class NodeGuardedRequest<
+  Request extends NodeRequest = NodeRequest,
+  Response extends NodeResponse = NodeResponse,
+> {
   readonly layers: Layers;
   /** Whether a route has taken the request. Otherwise a 404 is the framework's. */
   isRouted = true;

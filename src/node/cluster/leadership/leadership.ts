@@ -7,7 +7,7 @@ import type { Credentials } from '../../../protocol/membership.ts';
 import { askPeer, askPeers } from '../../roles/ask-peers.ts';
 import { Child } from '../../roles/child.ts';
 import type { Hearing, MemberContext } from '../../roles/context.ts';
-import { type InChargeEvent, type InChargeState, inChargeMachine, TAKING_WRITES } from './in-charge-machine.ts';
+import { type LeadershipEvent, type LeadershipState, leadershipMachine, TAKING_WRITES } from './leadership-machine.ts';
 
 interface Peers extends Hearing {
   /** Called when a member ahead begins to count as gone because it is silent. */
@@ -46,18 +46,18 @@ const PROBES_MIN = 8;
 const PATIENCE_HALF_LIFE_MS = 10_000;
 
 /**
- * Keeps one member in charge of the clients' writes. Each member probes the nearest one ahead of it that is up, and
+ * Keeps one leader of the clients' writes. Each member probes the nearest one ahead of it that is up, and
  * takes the writes when every member ahead is gone. So the second member watches the home, and the third watches the
  * second.
  *
- * A member that cannot serve (see `healthOf`) reports itself as gone, so that another one stands in. It withdraws from
+ * A member that cannot serve (see `healthOf`) reports itself as gone, so that another one acts as leader. It withdraws from
  * all requests once it learns of such a member, and no sooner: if nobody took the writes, NATS would tell clients that
  * nothing was started, while an earlier attempt of the same write may still win.
  *
  * A member also reports itself as gone while it stands aside: see `setLeftBehind` and `setReturning`.
  */
-export class InCharge {
-  readonly child: Child<InChargeEvent>;
+export class Leadership {
+  readonly child: Child<LeadershipEvent>;
   readonly #context: MemberContext;
   readonly #peers: Peers;
   readonly #readiness: Readiness;
@@ -70,7 +70,7 @@ export class InCharge {
   /** The requests of `#askWhoTakes`. */
   readonly #questions: OpenRequests;
   /** The state of the machine, which alone sets it. */
-  #state: InChargeState = 'joining';
+  #state: LeadershipState = 'joining';
   /** The last time at which a member that can serve answered that it takes the writes. */
   #takenElsewhereMs = Number.NEGATIVE_INFINITY;
   /** The questions since that answer; infinite while this member can serve. */
@@ -108,11 +108,11 @@ export class InCharge {
         patience: new RecentPeak(context.clock, PATIENCE_HALF_LIFE_MS),
         probes: new OpenRequests(openMax),
       }));
-    const onEnter = (state: InChargeState) => {
+    const onEnter = (state: LeadershipState) => {
       this.#onEnter(state);
       onChange?.();
     };
-    this.child = new Child('inCharge', inChargeMachine, { isHome: place === 0, onEnter });
+    this.child = new Child('leadership', leadershipMachine, { isHome: place === 0, onEnter });
     let resolveLeft: () => void = () => undefined;
     this.#left = new Promise((resolve) => {
       resolveLeft = resolve;
@@ -134,14 +134,14 @@ export class InCharge {
     return this.isAvailable && this.#ahead.slice(0, -1).every(({ state }) => state === 'gone');
   }
 
-  /** Whether another member stands in for this one, because it is a returning home or has been copying for a while. */
+  /** Whether another member leads in place of this one, because it is a returning home or has been copying for a while. */
   get isRelieved(): boolean {
     const { clock, settings } = this.#context;
     const copyingMs = this.#leftBehindMs === undefined ? 0 : clock.now() - this.#leftBehindMs;
     return this.#isReturning || copyingMs >= settings.chargeSilentMs;
   }
 
-  /** A member that copies keeps the writes that it has until a stand-in notices its silence. Most copies end sooner. */
+  /** A member that copies keeps the writes that it has until an acting leader notices its silence. Most copies end sooner. */
   get #standsAside(): boolean {
     return this.isRelieved || (this.#leftBehindMs !== undefined && !this.takesWrites);
   }
@@ -153,7 +153,7 @@ export class InCharge {
 
   /**
    * Starts to watch who takes the writes, once this member serves.
-   * @param gone the members that it stood in for in the previous epoch. It goes on until they answer, since a write
+   * @param gone the members that it led in place of in the previous epoch. It goes on until they answer, since a write
    * without a reply subject is lost while nobody subscribes.
    */
   start(gone: readonly MemberId[] = []): void {
@@ -167,7 +167,7 @@ export class InCharge {
     this.#leftBehindMs = isLeftBehind ? (this.#leftBehindMs ?? this.#context.clock.now()) : undefined;
   }
 
-  /** Sets whether this home leaves the writes to its stand-in for now: see `Homecoming`. */
+  /** Sets whether this home leaves the writes to its acting leader for now: see `Failback`. */
   setReturning(isReturning: boolean): void {
     if (isReturning === this.#isReturning) return;
     this.#isReturning = isReturning;
@@ -179,12 +179,12 @@ export class InCharge {
     if (message.type === 'probe') {
       const hasWriter = this.#hasWriter();
       // Do not answer while this is unknown: the sender then treats this member as down.
-      if (hasWriter !== undefined) respond(this.#chargeMessage(hasWriter));
+      if (hasWriter !== undefined) respond(this.#leadershipMessage(hasWriter));
       return;
     }
-    this.#onCharge(message.sender.member, message.hasWriter);
+    this.#onLeadership(message.sender.member, message.hasWriter);
     if (message.hasWriter && this.#state === 'handingOver') this.child.send({ type: 'WRITES_TAKEN' });
-    if (!message.hasWriter && this.takesWrites) respond(this.#chargeMessage());
+    if (!message.hasWriter && this.takesWrites) respond(this.#leadershipMessage());
   }
 
   /** Hands the writes over. Resolves once another member takes them, or after a timeout. */
@@ -198,7 +198,7 @@ export class InCharge {
       this.#askWhoTakes();
     } else {
       this.stop();
-      transport.tell(this.#chargeMessage());
+      transport.tell(this.#leadershipMessage());
     }
     return this.#left;
   }
@@ -215,13 +215,13 @@ export class InCharge {
     return !this.#context.life.hasEnded && !['joining', 'handingOver', 'left'].includes(this.#state);
   }
 
-  #onEnter(state: InChargeState): void {
+  #onEnter(state: LeadershipState): void {
     const tookWrites = this.takesWrites;
     this.#state = state;
     const { takesWrites } = this;
     if (takesWrites !== tookWrites) this.#context.emit({ type: 'charge', takesWrites });
-    // Tell the others at once, so that a stand-in steps back without having to probe.
-    if (takesWrites && !tookWrites) this.#context.transport.tell(this.#chargeMessage());
+    // Tell the others at once, so that an acting leader steps back without having to probe.
+    if (takesWrites && !tookWrites) this.#context.transport.tell(this.#leadershipMessage());
     if (state !== 'left') return;
     this.#stopWatching();
     this.#resolveLeft();
@@ -235,7 +235,7 @@ export class InCharge {
     return undefined;
   }
 
-  #chargeMessage(hasWriter = this.#hasWriter() ?? false): Extract<PeerMessage, { readonly type: 'charge' }> {
+  #leadershipMessage(hasWriter = this.#hasWriter() ?? false): Extract<PeerMessage, { readonly type: 'charge' }> {
     return { type: 'charge', sender: this.#context.credentials(), hasWriter };
   }
 
@@ -243,7 +243,7 @@ export class InCharge {
     const { lifetime, settings, rules, members } = this.#context;
     if (!this.#isWatching) return;
     this.#cancelNextWatch?.();
-    // Set the timer first: if a probe throws, the watch must go on, or nobody would stand in.
+    // Set the timer first: if a probe throws, the watch must go on, or nobody would act as leader.
     if (members > 1) this.#cancelNextWatch = lifetime.after(settings.probeDelayMs, () => this.#watchAhead());
     const { canServe } = this.#readiness;
     if (canServe) this.#unanswered = Number.POSITIVE_INFINITY;
@@ -264,8 +264,8 @@ export class InCharge {
     // Members further ahead are not probed, so their state would go stale.
     for (const ahead of this.#ahead.slice(asked.length)) this.#reset(ahead);
     const isGone = this.#ahead.map(({ state }) => state === 'gone');
-    const standsIn = rules.mustStandIn(isGone, this.takesWrites);
-    this.child.send({ type: standsIn ? 'AHEAD_GONE' : 'AHEAD_BACK' });
+    const isActingLeader = rules.mustActAsLeader(isGone, this.takesWrites);
+    this.child.send({ type: isActingLeader ? 'AHEAD_GONE' : 'AHEAD_BACK' });
   }
 
   /** Tells the others that this member cannot decide writes. A member that takes them answers. */
@@ -273,7 +273,7 @@ export class InCharge {
     const { transport, clock } = this.#context;
     const askedMs = clock.now();
     this.#unanswered += 1;
-    const stop = askPeers(transport, this.#peers, this.#chargeMessage(false), (answer) => {
+    const stop = askPeers(transport, this.#peers, this.#leadershipMessage(false), (answer) => {
       if (!answer.hasWriter) return;
       this.#takenElsewhereMs = clock.now();
       this.#unanswered = 0;
@@ -329,15 +329,15 @@ export class InCharge {
         // Measure from this probe, not from the last answer: a member that was down for a minute is not slow.
         ahead.patience.note(clock.now() - askedMs);
         this.#onAnswer?.(answer.sender, clock.now() - askedMs);
-        this.#onCharge(ahead.member, answer.hasWriter);
+        this.#onLeadership(ahead.member, answer.hasWriter);
       },
-      () => this.#onCharge(ahead.member, false),
+      () => this.#onLeadership(ahead.member, false),
     );
     ahead.probes.add(stop);
   }
 
   /** Records whether a member ahead reports the writes as taken. */
-  #onCharge(member: MemberId, hasWriter: boolean): void {
+  #onLeadership(member: MemberId, hasWriter: boolean): void {
     const ahead = this.#ahead.find((one) => one.member === member);
     if (ahead === undefined) return;
     const before = ahead.state;

@@ -10,7 +10,7 @@ import {
 } from './signs-of-life.ts';
 
 /** The parts of a connection to NATS that are used. `nats` 2 and `nats-core` 3 both have them. */
-export interface Beating {
+export interface Pingable {
   flush(): Promise<void>;
   status(): AsyncIterable<{ readonly type: string }>;
   closed(): Promise<unknown>;
@@ -19,7 +19,7 @@ export interface Beating {
 }
 
 /** Callbacks for the silence of a server. */
-export interface PulseFollower {
+export interface KeepaliveListener {
   /**
    * Called when the NATS server has been silent for too long.
    * @param isDropped whether the connection was dropped, so that the library connects again. The status of the
@@ -48,12 +48,12 @@ const SILENT_TICKS = 5;
  *
  * It counts ticks, not time: a process that was frozen or busy has not listened, and finds what arrived meanwhile.
  */
-export class Pulse {
-  static readonly #known = new WeakMap<Beating, Pulse>();
+export class Keepalive {
+  static readonly #known = new WeakMap<Pingable, Keepalive>();
   /** The number of reconnects while somebody waited for messages. */
   reconnects = 0;
-  readonly #connection: Beating;
-  readonly #followers = new Set<PulseFollower>();
+  readonly #connection: Pingable;
+  readonly #followers = new Set<KeepaliveListener>();
   #stop: (() => void) | undefined;
   #waiting = 0;
   #isUp = true;
@@ -63,13 +63,13 @@ export class Pulse {
   #transport: LibraryTransport | undefined;
   #lastLook: Look | undefined;
 
-  static of(connection: Beating): Pulse {
-    const known = Pulse.#known.get(connection) ?? new Pulse(connection);
-    Pulse.#known.set(connection, known);
+  static of(connection: Pingable): Keepalive {
+    const known = Keepalive.#known.get(connection) ?? new Keepalive(connection);
+    Keepalive.#known.set(connection, known);
     return known;
   }
 
-  private constructor(connection: Beating) {
+  private constructor(connection: Pingable) {
     this.#connection = connection;
     void connection.closed?.().then(() => {
       this.#waiting = 0;
@@ -87,7 +87,7 @@ export class Pulse {
    * Watches the connection while somebody waits for messages.
    * @returns a function that ends this.
    */
-  watch(follower?: PulseFollower): () => void {
+  watch(follower?: KeepaliveListener): () => void {
     // A program may pass a connection that can only request and subscribe: it shows no sign of life.
     if (this.#connection.status === undefined) return () => undefined;
     if (follower !== undefined) this.#followers.add(follower);

@@ -9,7 +9,7 @@ import { finishReplay } from './replays.ts';
 import { type Done, type FastifyRequestLike, isUnsendable, payloadOf, type Reply, setHead } from './reply.ts';
 
 /** One request on its way through the hooks. The handler's response waits after them until it is stored. */
-export class FastifyPassage<Request extends FastifyRequestLike> {
+export class FastifyGuardedRequest<Request extends FastifyRequestLike> {
   run: HandlerRun | undefined;
   readonly #request: Request;
   readonly #reply: Reply;

@@ -9,17 +9,17 @@ export interface Item {
 
 interface Limits {
   /** The time for work in one turn of the event loop. */
-  readonly portionMs: number;
+  readonly sliceMs: number;
   /** The items that may wait for a later turn, and their bytes. */
   readonly itemsMax: number;
   readonly bytesMax: number;
 }
 
-/** Works on an item. Returns `'free'` if its time does not count towards the portion. */
+/** Works on an item. Returns `'free'` if its time does not count towards the time slice. */
 type Work<Waiting> = (item: Waiting, nowMs: number) => 'free' | undefined;
 
 /** Works on items in order, for a limited time in each turn of the event loop. */
-export class Portions<Waiting extends Item> {
+export class TimeSlicedQueue<Waiting extends Item> {
   readonly #limits: Limits;
   readonly #now: () => number;
   readonly #work: Work<Waiting>;
@@ -55,7 +55,7 @@ export class Portions<Waiting extends Item> {
       item.onFailure(error);
     }
     this.#spentMs += this.#now() - beganMs;
-    if (this.#spentMs < this.#limits.portionMs) return;
+    if (this.#spentMs < this.#limits.sliceMs) return;
     this.#isPaused = true;
     setImmediate(attempt, () => this.#goOn(), item.onFailure);
   }

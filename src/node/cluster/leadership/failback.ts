@@ -8,15 +8,15 @@ import type { CatchUp } from '../../follow/catch-up.ts';
 import { GoneError, type Source } from '../../follow/source.ts';
 import { askPeer, askPeers } from '../../roles/ask-peers.ts';
 import type { Hearing, MemberContext } from '../../roles/context.ts';
-import type { InCharge } from './in-charge.ts';
+import type { Leadership } from './leadership.ts';
 
 /*
- * Keeps a returning home from taking the writes while it would be slower than its stand-in. It votes all the same.
+ * Keeps a returning home from taking the writes while it would be slower than its acting leader. It votes all the same.
  *
  * While the home joins, it probes the others. If one reports that the writes are taken, the home measures two things:
  * how many registers it lacks, and how long a page of a journal takes on its link. It repeats that until both are
  * good, or until nobody reports a writer any more. A healthy home is done before it serves. If the measurement is too
- * strict, the stand-in keeps the writes for longer. If it is too lenient, writes are slow for a while.
+ * strict, the acting leader keeps the writes for longer. If it is too lenient, writes are slow for a while.
  *
  * A page is also late if its sender is busy. But only on a slow link does it hold up the messages behind it. So the
  * home probes the sender meanwhile, and counts only the silence before the page.
@@ -40,9 +40,9 @@ const QUICK_PROBE_DELAY_MS = 40;
 /** The number of latest probes whose answers are still listened for. */
 const PROBES_MAX = 16;
 
-export interface HomecomingParts {
+export interface FailbackParts {
   readonly peers: Pick<Hearing, 'trusts'>;
-  readonly inCharge: Pick<InCharge, 'takesWrites' | 'setReturning'>;
+  readonly leadership: Pick<Leadership, 'takesWrites' | 'setReturning'>;
   readonly catchUp: Pick<CatchUp, 'behind'>;
   readonly sourceOf: (replica: Replica) => Source;
 }
@@ -51,9 +51,9 @@ export interface HomecomingParts {
 export type Arrival = 'start' | 'stood-aside' | 'took-part';
 
 /** Decides when a home that returns takes the writes back. */
-export class Homecoming {
+export class Failback {
   readonly #context: MemberContext;
-  readonly #parts: HomecomingParts;
+  readonly #parts: FailbackParts;
   readonly #arrival: Arrival;
   /** Ends when the home takes the writes. */
   readonly #waiting: Lifetime;
@@ -65,7 +65,7 @@ export class Homecoming {
   #probes = 0;
   #hasLogged = false;
 
-  constructor(context: MemberContext, parts: HomecomingParts, arrival: Arrival) {
+  constructor(context: MemberContext, parts: FailbackParts, arrival: Arrival) {
     this.#context = context;
     this.#parts = parts;
     this.#arrival = arrival;
@@ -84,9 +84,9 @@ export class Homecoming {
 
   #probe(): void {
     const { transport, clock, settings, credentials, lifetime } = this.#context;
-    const { peers, inCharge } = this.#parts;
-    inCharge.setReturning(clock.now() - this.#reportedMs < settings.peerSilentMs);
-    if (inCharge.takesWrites) {
+    const { peers, leadership } = this.#parts;
+    leadership.setReturning(clock.now() - this.#reportedMs < settings.peerSilentMs);
+    if (leadership.takesWrites) {
       this.#waiting.end();
       return;
     }
@@ -94,10 +94,10 @@ export class Homecoming {
     const delayMs = this.#probes < QUICK_PROBES ? QUICK_PROBE_DELAY_MS : settings.probeDelayMs;
     this.#waiting.after(delayMs, () => this.#probe());
     const stop = askPeers(transport, peers, { type: 'probe', sender: credentials() }, (answer) => {
-      if (!answer.hasWriter || inCharge.takesWrites) return;
+      if (!answer.hasWriter || leadership.takesWrites) return;
       this.#reportedMs = clock.now();
       this.#reporters.set(answer.sender.member, answer.sender);
-      inCharge.setReturning(true);
+      leadership.setReturning(true);
     });
     this.#openProbes.add(stop);
     if (this.#reporters.size === 0 || clock.now() < this.#nextMeasurementMs) return;
@@ -108,7 +108,7 @@ export class Homecoming {
   async #measure(): Promise<void> {
     const { clock, store } = this.#context;
     const startedMs = clock.now();
-    // The first one in the succession is the stand-in.
+    // The first one in the succession is the acting leader.
     const reporters = store.identity.members.flatMap((member) => this.#reporters.get(member) ?? []);
     this.#nextMeasurementMs = Number.POSITIVE_INFINITY;
     try {
@@ -124,7 +124,7 @@ export class Homecoming {
       clock.now() + Math.min(PAUSE_MS_MAX, pauseAfter(clock.now() - startedMs, MEASURING_PERCENT));
   }
 
-  /** Returns why the home would be slower than its stand-in, as the end of a sentence; undefined if it would not. */
+  /** Returns why the home would be slower than its acting leader, as the end of a sentence; undefined if it would not. */
   async #handicap(reporters: readonly Replica[]): Promise<string | undefined> {
     const { clock, store, distance } = this.#context;
     const { sourceOf, catchUp } = this.#parts;
@@ -176,7 +176,7 @@ export class Homecoming {
 
   #takeWrites(): void {
     this.#waiting.end();
-    this.#parts.inCharge.setReturning(false);
+    this.#parts.leadership.setReturning(false);
   }
 
   /** Logs once why the home waits, if it does so while it serves. */

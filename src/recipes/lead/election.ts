@@ -23,8 +23,8 @@ const QUICK_MS_MAX = 3_000;
 const NOTHING = new Uint8Array();
 const CANDIDATE = /^lead\/[0-9a-f]{32}\/([1-9]\d{2,4})ms$/;
 
-/** The registers and pings of an office, as one candidate uses them. Calls last through outages. */
-export class Office {
+/** The registers and pings of an election, as one candidate uses them. Calls last through outages. */
+export class Election {
   readonly name: string;
   /** The name of this candidate. It ends with the lease, which is how the others learn that. */
   readonly candidate: string;
@@ -49,7 +49,7 @@ export class Office {
     } catch (error) {
       signal?.throwIfAborted();
       if (!mayPass(error)) throw error;
-      warnOnce(`lead cannot read the office ${this.name}, and keeps trying. ${error.message}`);
+      warnOnce(`lead cannot read the election ${this.name}, and keeps trying. ${error.message}`);
       return await this.latestEpoch(1, signal);
     }
   }

@@ -47,10 +47,10 @@ async function untilWon(prefix: string): Promise<{ ballot: string; ends: Set<str
 }
 
 /** Waits until all serve and this member alone takes the writes. */
-async function untilInCharge(id: string): Promise<void> {
-  const inCharge = async () =>
+async function untilLeader(id: string): Promise<void> {
+  const leadership = async () =>
     (await cluster.ready()).filter(({ takesWrites }) => takesWrites).map(({ member }) => member);
-  await expect.poll(inCharge, { timeout: 90_000 }).toEqual([id]);
+  await expect.poll(leadership, { timeout: 90_000 }).toEqual([id]);
 }
 
 /** Writes one register after the other, as several clients at once, until it is told to end. */
@@ -80,13 +80,13 @@ function keepWriting(prefix: string) {
 }
 
 test('the home takes all writes, in round 0', { timeout: TIMEOUT_MS }, async () => {
-  await untilInCharge('n1');
+  await untilLeader('n1');
   for (let number = 0; number < 20; number += 1) {
     expect(await write(`home.${number}`)).toEqual({ outcome: 'won', ballot: expect.stringMatching(/^0\/n1\//) });
   }
 });
 
-test('kill -9 of the home: NATS refuses writes at most, until a stand-in takes them, in a ballot of its own', {
+test('kill -9 of the home: NATS refuses writes at most, until an acting leader takes them, in a ballot of its own', {
   timeout: TIMEOUT_MS,
 }, async () => {
   await cluster.kill('n1');
@@ -99,7 +99,7 @@ test('kill -9 of the home: NATS refuses writes at most, until a stand-in takes t
 
 test('a home that is back takes the writes again, all of them, in round 0', { timeout: TIMEOUT_MS }, async () => {
   cluster.start('n1');
-  await untilInCharge('n1');
+  await untilLeader('n1');
   for (let number = 0; number < 20; number += 1) {
     expect(await write(`back.${number}`)).toEqual({ outcome: 'won', ballot: expect.stringMatching(/^0\/n1\//) });
   }
@@ -114,7 +114,7 @@ test('a home that is stopped and started in order: no write is refused or lost',
   const before = writing.ends.size;
   await expect.poll(() => writing.ends.size).toBeGreaterThan(before + 20);
   cluster.start('n1');
-  await untilInCharge('n1');
+  await untilLeader('n1');
   await writing.end();
   expect([...writing.ends].filter(([, outcome]) => outcome !== 'won')).toEqual([]);
   for (const name of writing.ends.keys()) {

@@ -1,19 +1,19 @@
 import { expect, test } from 'vitest';
 import { createActor } from 'xstate';
 import {
-  type InChargeEvent,
-  type InChargeState,
-  inChargeMachine,
+  type LeadershipEvent,
+  type LeadershipState,
+  leadershipMachine,
   TAKING_WRITES,
-} from '../../../../src/node/cluster/leadership/in-charge-machine.ts';
+} from '../../../../src/node/cluster/leadership/leadership-machine.ts';
 
 /** What the machine says of taking writes, as it hears events. */
-function takes(isHome: boolean, events: readonly InChargeEvent['type'][]): boolean[] {
+function takes(isHome: boolean, events: readonly LeadershipEvent['type'][]): boolean[] {
   const told: boolean[] = [];
-  const onEnter = (state: InChargeState) => {
+  const onEnter = (state: LeadershipState) => {
     if (TAKING_WRITES.has(state) !== (told.at(-1) ?? false)) told.push(TAKING_WRITES.has(state));
   };
-  const actor = createActor(inChargeMachine, { input: { isHome, onEnter } }).start();
+  const actor = createActor(leadershipMachine, { input: { isHome, onEnter } }).start();
   for (const type of events) actor.send({ type });
   return told;
 }

@@ -14,7 +14,7 @@ const MEMBERS = ['res', 'error', 'finalized', 'status', 'header', 'newResponse',
  * One run of the handlers after the middleware. Hono drops a response once the context has one. So if a layer answers
  * while later ones still run, those go on with a spare context, whose response only the register gets.
  */
-export class HonoPassage {
+export class HonoGuardedRequest {
   readonly #context: FullContext;
   readonly #attempt: Attempt;
   readonly #layers: Layers;

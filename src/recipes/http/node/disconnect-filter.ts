@@ -32,7 +32,7 @@ const socketFilters = new WeakMap<Emitter, EventFilter>();
 const isEmitter = (object: unknown): object is Emitter => Object(object).rawListeners !== undefined;
 
 /** Keeps the end of the connection from the code and the listeners that come after the middleware. */
-export class Departure implements Audience {
+export class DisconnectFilter implements Audience {
   isOver = false;
   readonly #response: Response;
   readonly #socket: unknown;
@@ -121,7 +121,7 @@ export class Departure implements Audience {
 
   noteCalled(listener: Listener): void {
     if (!this.#later.has(listener)) this.#noteEnding();
-    else if (this.isOver) this.#attempt.noteDeparture();
+    else if (this.isOver) this.#attempt.noteDisconnect();
     // A premature close would fail a handler whose response is complete, and a retry would run it again.
     else if (this.#sent === 'response' && !this.#response.writableFinished) this.#attempt.takeFallback();
     else if (this.#seemsOwn) this.#attempt.confirmFallback();
