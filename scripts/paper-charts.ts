@@ -1,9 +1,9 @@
 import { onRequest } from '../src/protocol/acceptor.ts';
 import type { Ballot } from '../src/protocol/ballot.ts';
-import type { Opened, Opening, Reply, Request } from '../src/protocol/messages.ts';
+import type { FastAccept, FastAccepted, Reply, Request } from '../src/protocol/messages.ts';
 import { isSettled, onReply, type Round, startRound } from '../src/protocol/proposer.ts';
 import { type Accepted, type Proposal, type RegisterState, UNTOUCHED } from '../src/protocol/register.ts';
-import { onOpened, outcomesOf, startOpening } from '../src/protocol/round-zero.ts';
+import { onFastAccepted, outcomesOf, startFastAccept } from '../src/protocol/round-zero.ts';
 
 /*
  * The two charts that a reader of the paper looks for. They are drawn by applying the rules: every request to every state
@@ -64,18 +64,18 @@ export function roundChart(): string {
   return diagram('preparing', arrows, ['chosen', 'empty', 'beaten'], ['[*] --> accepting: round 0']);
 }
 
-/** What answers to an opening make of one of its writes. */
+/** What answers to a fast accept make of one of its writes. */
 function roundZeroArrows(held: Accepted): string[] {
   const ballot: Ballot = { round: 0, member: 'n1', incarnation: 1 };
-  const opening: Opening = { ballot, number: 1, writes: [{ name: NAME, proposal: proposal('own') }], chosen: [] };
-  const answers: (readonly [label: string, refusals: Opened['refusals']])[] = [
+  const fastAccept: FastAccept = { ballot, number: 1, writes: [{ name: NAME, proposal: proposal('own') }], chosen: [] };
+  const answers: (readonly [label: string, refusals: FastAccepted['refusals']])[] = [
     ['accepted', []],
     ['rejected', [{ type: 'rejected', name: NAME, ballot, promised: BALLOTS[0] as Ballot }]],
     ['decided', [{ type: 'decided', name: NAME, decision: held }]],
   ];
   return answers.flatMap(([label, refusals]) => {
-    const votes = onOpened(startOpening(opening), 'n1', { number: 1, refusals: [] });
-    const [outcome] = outcomesOf(onOpened(votes, 'n2', { number: 1, refusals }), MEMBERS.length);
+    const votes = onFastAccepted(startFastAccept(fastAccept), 'n1', { number: 1, refusals: [] });
+    const [outcome] = outcomesOf(onFastAccepted(votes, 'n2', { number: 1, refusals }), MEMBERS.length);
     return outcome === undefined ? [] : [`accepting --> ${outcome.phase}: ${label}`];
   });
 }

@@ -1,4 +1,4 @@
-/** Where everything acts as leader the picture, in the units of its view box. */
+/** Where everything stands in the picture, in the units of its view box. */
 export interface Geometry {
   readonly width: number;
   readonly height: number;

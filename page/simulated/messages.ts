@@ -4,7 +4,7 @@ import type { RecordedMessage } from '../recording.ts';
 
 /** Describes messages between simulated members. What they send to know that the others are there is left out. */
 export class Wording {
-  /** One for each home: an answer to an opening names nothing but its number, and each home counts its own. */
+  /** One for each home: an answer to a fast accept names nothing but its number, and each home counts its own. */
   readonly #describers = new Map<string, Describer>();
 
   /** @param to the member that it is for. */
@@ -12,9 +12,9 @@ export class Wording {
     switch (message.type) {
       case 'requests':
       case 'replies':
-      case 'open':
+      case 'fastAccept':
         return this.#describerOf(message.sender.member).describe(message);
-      case 'opened':
+      case 'fastAccepted':
         return this.#describerOf(to).describe(message);
       case 'refusal':
         return [{ type: 'refusal', fields: { refusal: message.refusal } }];

@@ -5,12 +5,12 @@ import {
   ownInPlaceOfFound,
   quorumOf,
   readsUnfinished,
-} from '../../test/faults/simulation/controls/mistakes.ts';
+} from '../../test/faults/simulation/controls/seeded-bugs.ts';
 import { copyOf } from '../../test/faults/simulation/disk.ts';
-import type { Mistake } from '../../test/faults/simulation/world.ts';
+import type { SeededBug } from '../../test/faults/simulation/world.ts';
 
 /** One rule that is wrong on purpose, and the scenario in which clients are told what cannot be. */
-export interface PlantedMistake extends Mistake {
+export interface PlantedMistake extends SeededBug {
   readonly id: string;
   /** What a member does wrong. */
   readonly title: string;

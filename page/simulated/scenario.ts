@@ -21,5 +21,5 @@ export const alice = { type: 'write', register: SEAT, client: 'Alice', value: 'a
 export const bob = { type: 'write', register: SEAT, client: 'Bob', value: 'bob' } as const;
 export const carol = { type: 'read', register: SEAT, client: 'Carol' } as const;
 
-/** The home has sent its opening, and its own disk does not have it yet. */
-export const onOpening = (): Cue => onSent('open', 'n1');
+/** The home has sent its fast accept, and its own disk does not have it yet. */
+export const onFastAccept = (): Cue => onSent('open', 'n1');

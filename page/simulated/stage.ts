@@ -6,7 +6,7 @@ import type { Host } from '../../test/faults/simulation/host.ts';
 import { NO_FAULTS, type Options } from '../../test/faults/simulation/options.ts';
 import type { Timeline } from '../../test/faults/simulation/timeline.ts';
 import type { NewWitness } from '../../test/faults/simulation/witness.ts';
-import type { Mistake } from '../../test/faults/simulation/world.ts';
+import type { SeededBug } from '../../test/faults/simulation/world.ts';
 import { SteadyDice } from './steady-dice.ts';
 import type { StageAction } from './steps.ts';
 
@@ -46,7 +46,7 @@ export class Stage {
   readonly #unlucky = new Set<string>();
   #writes = 0;
 
-  constructor(seed: number, timeline: Timeline, { rules = {}, tampering = {} }: Mistake, newWitness: NewWitness) {
+  constructor(seed: number, timeline: Timeline, { rules = {}, tampering = {} }: SeededBug, newWitness: NewWitness) {
     this.#timeline = timeline;
     this.#dice = new SteadyDice(seed);
     const losesAnswer = (call: Call) => call.kind === 'write' && this.#unlucky.delete(call.proposal.opId);

@@ -87,7 +87,7 @@ export function logEvents(log: Logger, now: () => number = Date.now): Listener {
   };
 }
 
-/** Creates a function that logs the first opening at each ballot. */
+/** Creates a function that logs the first fast accept at each ballot. */
 function logOpeningBallots(log: Logger): (ballot: Ballot) => void {
   let last = NO_BALLOT;
   return (next) => {

@@ -1,6 +1,6 @@
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Refusal } from '../protocol/membership.ts';
-import type { Opening, Reply, Request } from '../protocol/messages.ts';
+import type { FastAccept, Reply, Request } from '../protocol/messages.ts';
 import type { Round } from '../protocol/proposer.ts';
 import type { Decision } from '../protocol/register.ts';
 
@@ -20,7 +20,7 @@ export type MemberEvent =
   /** The proposer or the reader asked the members. */
   | { readonly type: 'asked'; readonly requests: readonly Request[] }
   /** The home asked all members to accept a batch in round 0. */
-  | { readonly type: 'opening'; readonly opening: Opening }
+  | { readonly type: 'opening'; readonly opening: FastAccept }
   /** The acceptor replied. Everything that the replies depend on is on disk. */
   | { readonly type: 'answered'; readonly to: MemberId; readonly replies: readonly NotRetired<Reply>[] }
   /** The acceptor finished a commit. */
@@ -29,13 +29,13 @@ export type MemberEvent =
   | { readonly type: 'overloaded'; readonly requests: number }
   /** The proposer got a register decided. */
   | { readonly type: 'decided'; readonly name: string; readonly decision: Decision }
-  /** The proposer finished an opening, or rounds with both phases. A round that timed out is unsettled. */
+  /** The proposer finished a fast accept, or rounds with both phases. A round that timed out is unsettled. */
   | { readonly type: 'proposed'; readonly isOpening: boolean; readonly outcomes: readonly NotRetired<Round>[] }
   /** The member started or stopped taking writes. */
   | { readonly type: 'charge'; readonly takesWrites: boolean }
   /** A peer sent its first message, or the first after a silence. */
   | { readonly type: 'peer-up'; readonly member: MemberId; readonly incarnation: number }
-  /** A peer answered a hello. */
+  /** A peer answered a heartbeat. */
   | { readonly type: 'welcomed'; readonly by: MemberId; readonly tookMs: number }
   /** A peer has been silent for too long. */
   | { readonly type: 'peer-down'; readonly member: MemberId; readonly silentMs: number }

@@ -12,7 +12,7 @@ export const STEPS = [
   'collecting: page compared',
   'collecting: complete',
   'choosing: part decided',
-  'choosing: carryover decided',
+  'choosing: transferred state decided',
   'choosing: chosen',
   'copying: votes listed',
   'copying: votes replaced',
@@ -39,7 +39,7 @@ export const BRANCHES = [
   'copying: vote dropped',
   'copying: donor lost',
   'copying: no donor left',
-  'following: openings passed over',
+  'following: fast accepts passed over',
   'floor: vote reserved',
   'floor: outbid',
 ] as const;

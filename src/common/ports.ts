@@ -1,8 +1,8 @@
 import type { Ballot, MemberId } from '../protocol/ballot.ts';
 import type { Epoch } from '../protocol/epochs.ts';
 import type { FloorReport } from '../protocol/floor.ts';
-import type { Credentials, Hello, PeerRecord, Refusal } from '../protocol/membership.ts';
-import type { Decide, Opened, Opening, Reply, Request, Write } from '../protocol/messages.ts';
+import type { Credentials, Heartbeat, PeerRecord, Refusal } from '../protocol/membership.ts';
+import type { Decide, FastAccept, FastAccepted, Reply, Request, Write } from '../protocol/messages.ts';
 import type { RegionReport } from '../protocol/passing.ts';
 import type { Change, Decision, Proposal, RegisterState } from '../protocol/register.ts';
 import type { Retired } from '../protocol/retirement.ts';
@@ -22,18 +22,23 @@ export type PeerMessage =
   | { readonly type: 'replies'; readonly sender: Credentials; readonly replies: readonly Reply[] }
   /** `awaited` lists the members that should answer at once; all members if empty. The others may answer later. */
   | {
-      readonly type: 'open';
+      readonly type: 'fastAccept';
       readonly sender: Credentials;
-      readonly opening: Opening;
+      readonly fastAccept: FastAccept;
       readonly awaited: readonly MemberId[];
       /** The members that count the votes too, if any: see `protocol/passing.ts`. */
       readonly forwarders?: readonly MemberId[] | undefined;
     }
-  | { readonly type: 'opened'; readonly sender: Credentials; readonly opened: Opened }
-  /** Asks the member that opens to carry out writes. `replies` answer it: see `takePassedWrites`. */
+  | { readonly type: 'fastAccepted'; readonly sender: Credentials; readonly fastAccepted: FastAccepted }
+  /** Asks the member that fast-proposes to carry out writes. `replies` answer it: see `takePassedWrites`. */
   | { readonly type: 'pass'; readonly sender: Credentials; readonly writes: readonly Write[] }
-  /** Gives a forwarder the sender's answer to the opening with this ballot. It is on disk. */
-  | { readonly type: 'vote'; readonly sender: Credentials; readonly ballot: Ballot; readonly opened: Opened }
+  /** Gives a forwarder the sender's answer to the fast accept with this ballot. It is on disk. */
+  | {
+      readonly type: 'vote';
+      readonly sender: Credentials;
+      readonly ballot: Ballot;
+      readonly fastAccepted: FastAccepted;
+    }
   /** Asks one member about its region, and answers that. */
   | { readonly type: 'region'; readonly sender: Credentials; readonly report: RegionReport }
   /** Asks the members to raise their floors to a ballot. A `floor` answers it. */
@@ -50,10 +55,10 @@ export type PeerMessage =
   | { readonly type: 'seal'; readonly sender: Credentials; readonly epoch: number }
   /** Reports that the sender's store is sealed, and how far it had followed the others. */
   | { readonly type: 'sealed'; readonly sender: Credentials; readonly follows: readonly Follows[] }
-  /** Answers the hello of a process of an earlier epoch with the epoch in which the sender votes. */
+  /** Answers the heartbeat of a process of an earlier epoch with the epoch in which the sender votes. */
   | { readonly type: 'moved'; readonly sender: Credentials; readonly epoch: Epoch }
-  | { readonly type: 'hello'; readonly sender: Credentials; readonly hello: Hello }
-  | { readonly type: 'welcome'; readonly sender: Credentials; readonly hello: Hello }
+  | { readonly type: 'heartbeat'; readonly sender: Credentials; readonly heartbeat: Heartbeat }
+  | { readonly type: 'welcome'; readonly sender: Credentials; readonly heartbeat: Heartbeat }
   | { readonly type: 'refusal'; readonly sender: Credentials; readonly refusal: Refusal }
   | Pulled
   | Presence;
@@ -65,7 +70,7 @@ export type Received = PeerMessage | Pull;
 export interface Presence {
   readonly type: 'presence';
   readonly sender: Credentials;
-  readonly hello: Hello;
+  readonly heartbeat: Heartbeat;
   readonly stage: Stage;
 }
 

@@ -24,7 +24,7 @@ export interface Settings {
    * a home with a slow CPU or link then keeps the writes too.
    */
   readonly homeAwayMs: number;
-  /** The time that the home holds back the notice that openings were chosen, if no later opening carries it. */
+  /** The time that the home holds back the notice that fast accepts were chosen, if no later fast accept carries it. */
   readonly newsDelayMs: number;
   /**
    * The time that a read with a divided majority waits for the other members before it
@@ -44,11 +44,11 @@ export interface Settings {
    * members are far apart, more are allowed automatically.
    */
   readonly batchesInFlightMax: number;
-  /** The same for openings. With one at a time, later writes gather in the next opening. */
+  /** The same for fast accepts. With one at a time, later writes gather in the next fast accept. */
   readonly openingsInFlightMax: number;
   /** Batches that may be under way at once while the waiting requests fill a whole batch. */
   readonly fullBatchesInFlightMax: number;
-  /** The time that an opening may wait for more writes, after one whose writers were answered together. */
+  /** The time that a fast accept may wait for more writes, after one whose writers were answered together. */
   readonly gatherDelayMs: number;
   /** Requests that may wait at the acceptor. Further ones are dropped. */
   readonly acceptorQueueMax: number;
@@ -56,7 +56,7 @@ export interface Settings {
   readonly acceptorBytesMax: number;
   /** The time that a request without an urgent reply may wait at the acceptor to share a commit. */
   readonly lingerMs: number;
-  /** The interval between hellos to the other members. */
+  /** The interval between heartbeats to the other members. */
   readonly heartbeatMs: number;
   /** The silence after which a peer is reported as down. */
   readonly peerSilentMs: number;
@@ -141,7 +141,7 @@ const ORDERS: readonly Order[] = [
     lower: 'heartbeatMs',
     upper: 'peerSilentMs',
     isEqualFine: false,
-    otherwise: 'every peer would be reported as down between two of its hellos',
+    otherwise: 'every peer would be reported as down between two of its heartbeats',
   },
   {
     lower: 'probeDelayMs',

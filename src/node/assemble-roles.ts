@@ -40,7 +40,7 @@ export function createRoles(
   const messenger = new Messenger(context, peers, acceptor);
   const proposer = new Proposer(context, messenger, learner, acceptor, (): boolean => regions.isSpread);
   const regions = new Regions(context, { peers, leadership, proposer });
-  const tasks = new Tasks(context, new Forwarder(context, { proposer, messenger, learner, openers: regions }));
+  const tasks = new Tasks(context, new Forwarder(context, { proposer, messenger, learner, fastProposers: regions }));
   const reader = new QuorumReader(context, messenger, learner, tasks);
   const requests = new Requests(context, { prefix: presence, peers: messenger, readiness }, tasks, reader, decisions);
   return { learner, acceptor, messenger, proposer, regions, tasks, reader, requests };

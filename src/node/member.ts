@@ -71,7 +71,7 @@ export class Member {
   #failure: SteleError | undefined;
 
   /**
-   * @param rules the rules of the protocol. Tests replace one to plant a mistake.
+   * @param rules the rules of the protocol. Tests replace one to seed a bug.
    * @param before the `Member` of the previous epoch, which this one replaces.
    */
   constructor(settings: Settings, ports: Ports, rules: Rules = RULES, listeners = new Listeners(), before?: Member) {
@@ -262,9 +262,9 @@ export class Member {
 
   /** Returns the fields of the status that apply only at times. NATS repeats the status for each endpoint. */
   #writePath(): Pick<MemberStatus, 'oneRoundTrip' | 'floor'> {
-    const { isOpening, floor } = this.#roles.proposer;
+    const { isFastPath, floor } = this.#roles.proposer;
     return {
-      ...(this.#leadership.takesWrites && { oneRoundTrip: isOpening }),
+      ...(this.#leadership.takesWrites && { oneRoundTrip: isFastPath }),
       ...(isFloor(floor) && { floor: formatBallot(floor) }),
     };
   }

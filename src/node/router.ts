@@ -3,7 +3,7 @@ import type { PeerMessage, Received, Respond } from '../common/ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { isFloor } from '../protocol/floor.ts';
 import type { Credentials } from '../protocol/membership.ts';
-import type { Opened, Request } from '../protocol/messages.ts';
+import type { FastAccepted, Request } from '../protocol/messages.ts';
 import type { Reconfiguration } from './cluster/change/reconfiguration.ts';
 import type { Leadership } from './cluster/leadership/leadership.ts';
 import type { Regions } from './cluster/leadership/regions.ts';
@@ -14,12 +14,12 @@ import type { JournalPages } from './follow/journal-pages.ts';
 import type { Acceptor } from './roles/acceptor/acceptor.ts';
 import type { MemberContext } from './roles/context.ts';
 import type { Learner } from './roles/learner.ts';
-import { batchBytesMaxOf, fittingOpened } from './roles/message-limits.ts';
+import { batchBytesMaxOf, fittingFastAccepted } from './roles/message-limits.ts';
 import type { Messenger } from './roles/messenger.ts';
 import { takePassedWrites } from './roles/passed-writes.ts';
 import type { Requests } from './roles/requests.ts';
 
-type ForVoter = Extract<PeerMessage, { type: 'requests' | 'open' | 'pass' | 'raise' | 'seal' }>;
+type ForVoter = Extract<PeerMessage, { type: 'requests' | 'fastAccept' | 'pass' | 'raise' | 'seal' }>;
 
 /** The parts of a member that receive messages. */
 export interface RouterParts {
@@ -31,7 +31,7 @@ export interface RouterParts {
   readonly requests: Pick<Requests, 'writePassed' | 'taken'>;
   readonly slowHome: Pick<SlowHome, 'onProbe'>;
   readonly leadership: Leadership;
-  readonly regions: Pick<Regions, 'hear' | 'isOpening'>;
+  readonly regions: Pick<Regions, 'hear' | 'isFastPath'>;
   readonly journal: JournalPages;
   readonly reconfiguration: Reconfiguration;
 }
@@ -42,7 +42,7 @@ export class Router {
   readonly #parts: RouterParts;
   readonly #home: MemberId | undefined;
 
-  /** @param home the first of the members, which alone may open registers in round 0. */
+  /** @param home the first of the members, which alone may fast-propose registers in round 0. */
   constructor(context: MemberContext, parts: RouterParts, home: MemberId | undefined) {
     this.#context = context;
     this.#parts = parts;
@@ -55,18 +55,18 @@ export class Router {
       case 'presence':
         presence.hear(message, respond);
         return;
-      case 'hello':
-        peers.onHello(message, respond);
+      case 'heartbeat':
+        peers.onHeartbeat(message, respond);
         return;
       case 'requests':
-      case 'open':
+      case 'fastAccept':
       case 'pass':
       case 'raise':
       case 'seal':
         if (this.#mayAnswer(message.sender)) this.#answerAsVoter(message, respond);
         return;
       case 'vote':
-        if (peers.trusts(message.sender)) learner.onVote(message.ballot, message.sender.member, message.opened);
+        if (peers.trusts(message.sender)) learner.onVote(message.ballot, message.sender.member, message.fastAccepted);
         return;
       case 'region':
         if (peers.trusts(message.sender)) regions.hear(respond);
@@ -82,7 +82,7 @@ export class Router {
       case 'moved':
       case 'sealed':
       case 'pulled':
-      case 'opened':
+      case 'fastAccepted':
       case 'replies':
       case 'welcome':
       case 'refusal':
@@ -103,7 +103,7 @@ export class Router {
   }
 
   #answerAsVoter(message: ForVoter, respond: Respond): void {
-    if (message.type === 'open') this.#onOpening(message, respond);
+    if (message.type === 'fastAccept') this.#onFastAccept(message, respond);
     else if (message.type === 'requests') this.#onRequests(message.sender.member, message.requests, respond);
     else if (message.type === 'pass') this.#onPass(message, respond);
     else if (message.type === 'raise') this.#onRaise(message, respond);
@@ -137,23 +137,26 @@ export class Router {
     });
   }
 
-  #onOpening({ sender, opening, awaited, forwarders }: Extract<PeerMessage, { type: 'open' }>, respond: Respond): void {
+  #onFastAccept(
+    { sender, fastAccept, awaited, forwarders }: Extract<PeerMessage, { type: 'fastAccept' }>,
+    respond: Respond,
+  ): void {
     const { acceptor, learner, messenger } = this.#parts;
     const { self, rules, settings, transport, emit } = this.#context;
-    if (!rules.isFromHome(opening, sender, this.#home) && !rules.isAtOwnFloor(opening, sender)) {
+    if (!rules.isFromHome(fastAccept, sender, this.#home) && !rules.isAtOwnFloor(fastAccept, sender)) {
       const what = `Member ${sender.member} opened registers, and their home is ${this.#home}. It was not accepted, and nothing was changed: look whether all members run the same version of stele.`;
       emit({ type: 'trouble', what, runbook: runbookOf('other-version') });
       return;
     }
-    learner.onChosenNotice(opening);
-    if (opening.writes.length === 0) return;
-    const answer = (opened: Opened) => {
-      const fitting = fittingOpened(opened, opening.ballot, batchBytesMaxOf(settings, transport));
-      respond({ type: 'opened', sender: this.#context.credentials(), opened: fitting });
+    learner.onChosenNotice(fastAccept);
+    if (fastAccept.writes.length === 0) return;
+    const answer = (fastAccepted: FastAccepted) => {
+      const fitting = fittingFastAccepted(fastAccepted, fastAccept.ballot, batchBytesMaxOf(settings, transport));
+      respond({ type: 'fastAccepted', sender: this.#context.credentials(), fastAccepted: fitting });
       if (forwarders === undefined) return;
-      messenger.shareVote(opening, opened, forwarders);
-      if (forwarders.includes(self)) learner.onVote(opening.ballot, self, opened);
+      messenger.shareVote(fastAccept, fastAccepted, forwarders);
+      if (forwarders.includes(self)) learner.onVote(fastAccept.ballot, self, fastAccepted);
     };
-    acceptor.askOpening(sender.member, opening, answer, awaited.length > 0 && !awaited.includes(self));
+    acceptor.askFastAccept(sender.member, fastAccept, answer, awaited.length > 0 && !awaited.includes(self));
   }
 }

@@ -27,7 +27,7 @@ export function decisionIn(held: Held): Decision | null {
 
 /**
  * Returns whether a member listens to the sender of a page. It must be admitted, like a member that answers a read.
- * This is a function only so that a planted mistake can replace it.
+ * This is a function only so that a seeded bug can replace it.
  * @param isAdmitted whether this member accepts the messages of the sender, and knows it by this store.
  */
 export function mayFollow(isAdmitted: boolean): boolean {

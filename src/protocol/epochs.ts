@@ -55,8 +55,8 @@ export function replicasAfter(
 export interface Choice extends Epoch {
   /** The sealed stores that count: the new epoch begins with their registers. See `bestSeals`. */
   readonly seals: readonly string[];
-  /** The registers that hold the carryover: see `carriedOver`. */
-  readonly carryover: readonly string[];
+  /** The registers that hold the transferred state: see `transferred`. */
+  readonly transferredState: readonly string[];
   /** The ends of the journals of those stores at their seals. A stored choice may list those of learners too. */
   readonly journals: readonly JournalBefore[];
 }
@@ -77,7 +77,7 @@ export type Held = Pick<RegisterState, 'accepted' | 'decided'> | undefined;
 const PATIENCE_MS = 2_000;
 /** Members that keep up have followed each other to within a second or two, which is about this many commits. */
 const USUAL_LAG_COMMITS = 1_024;
-/** An upper bound for the bytes around a register in a carryover: its ballot and some lengths. */
+/** An upper bound for the bytes around a register in a state transfer: its ballot and some lengths. */
 const AROUND_BYTES = 128;
 const NO_PROPOSAL: Proposal = { opId: '', value: new Uint8Array() };
 
@@ -177,7 +177,7 @@ function continuingNeeded(members: number, next: number): number {
  * store alone has accepted may have been chosen together with stores that are not sealed.
  * @param held what each sealed store holds.
  */
-export function mustCarryOver(held: readonly Held[]): boolean {
+export function mustTransfer(held: readonly Held[]): boolean {
   return held.some((one) => one !== undefined && one.accepted !== null) && !held.every((one) => one?.decided === true);
 }
 
@@ -187,7 +187,7 @@ export function mustCarryOver(held: readonly Held[]): boolean {
  * here.
  * @param held what each sealed store holds. They must be a majority.
  */
-export function carriedOver(held: readonly Held[]): Accepted | null {
+export function transferred(held: readonly Held[]): Accepted | null {
   let highest: Accepted | null = null;
   for (const one of held) {
     if (one === undefined || one.accepted === null) continue;
@@ -198,16 +198,16 @@ export function carriedOver(held: readonly Held[]): Accepted | null {
 }
 
 /**
- * Cuts a carryover into parts that fit into one register each. A larger register of a client has its own part.
+ * Cuts a state transfer into parts that fit into one register each. A larger register of a client has its own part.
  * @param bytesMax the most bytes of one part.
  */
-export function carryoverParts<One extends { readonly name: string; readonly accepted: Accepted | null }>(
-  carryover: readonly One[],
+export function transferParts<One extends { readonly name: string; readonly accepted: Accepted | null }>(
+  transferredState: readonly One[],
   bytesMax: number,
 ): readonly (readonly One[])[] {
   const parts: One[][] = [];
   let room = 0;
-  for (const one of carryover) {
+  for (const one of transferredState) {
     const { opId, value } = one.accepted?.proposal ?? NO_PROPOSAL;
     const bytes = one.name.length + opId.length + value.length + AROUND_BYTES;
     if (parts.length === 0 || bytes > room) {

@@ -1,7 +1,7 @@
 import type { Verdict } from './acceptor.ts';
 import { type Ballot, compareBallots, FIRST_ROUND, higherBallot, NO_BALLOT, sameBallot } from './ballot.ts';
 import type { Credentials } from './membership.ts';
-import type { Opening, Rejected, Request } from './messages.ts';
+import type { FastAccept, Rejected, Request } from './messages.ts';
 import { majority } from './quorum.ts';
 import { isOfEpochs, type RegisterState } from './register.ts';
 
@@ -10,7 +10,7 @@ import { isOfEpochs, type RegisterState } from './register.ts';
  *
  * A member raises the floor of a majority to a ballot B of its own, and then reads their journals. It saves a state for
  * every register that one of them has accepted anything for. For any other register, a majority has promised B and had
- * accepted nothing: a finished phase 1 that found nothing. So the member opens at B what its own store does not know.
+ * accepted nothing: a finished phase 1 that found nothing. So the member fast-proposes at B what its own store does not know.
  *
  * An acceptor keeps its floor as the promise of one register of the system, `floorRegisterOf`. So a floor is saved
  * before it is answered, like every promise, and each epoch starts without one.
@@ -42,7 +42,7 @@ export interface FloorReport {
 
 /**
  * Raises the floor, to a higher round only. So a majority has at most one floor of each round, and the round alone
- * identifies the openings at it: see `seriesOf`.
+ * identifies the fast accepts at it: see `seriesOf`.
  * @param state the state of the register that holds the floor.
  */
 export function onRaise(state: RegisterState, { ballot }: Raise): Verdict {
@@ -51,7 +51,7 @@ export function onRaise(state: RegisterState, { ballot }: Raise): Verdict {
 
 /**
  * Returns the rejection of a request that the floor forbids; undefined if the rules for the register decide. It treats
- * the promise of a register as the higher of the two. Registers of epochs are never opened, so they have no floor.
+ * the promise of a register as the higher of the two. Registers of epochs are never fast-proposed, so they have no floor.
  */
 export function rejectionByFloor(floor: Ballot, state: RegisterState, request: Request): Rejected | undefined {
   if (request.type !== 'prepare' && request.type !== 'accept') return undefined;
@@ -69,13 +69,13 @@ export function journalEndFor(ballot: Ballot, { floor, commit }: FloorReport): n
   return sameBallot(floor, ballot) ? commit : undefined;
 }
 
-/** Returns how many journals a member must have read before it opens at its floor, its own included. */
-export function journalsToOpen(members: number): number {
+/** Returns how many journals a member must have read before it fast-proposes at its floor, its own included. */
+export function journalsForFastPath(members: number): number {
   return majority(members);
 }
 
 /**
- * Gives a register a state, so that it is never opened. A quorum read that says "empty" cannot replace this: its majority
+ * Gives a register a state, so that it is never fast-proposed. A quorum read that says "empty" cannot replace this: its majority
  * need not have promised the floor, so the vote that was seen can still become a choice.
  */
 export function onReserve(state: RegisterState, { ballot }: Reserve): Verdict {
@@ -83,8 +83,8 @@ export function onReserve(state: RegisterState, { ballot }: Reserve): Verdict {
 }
 
 /**
- * Returns whether a floor ends the openings at a ballot. For the member's own floor, this is a rule of safety: its
- * acceptor rejects such an opening without saving a state, so the register could be opened twice at one ballot.
+ * Returns whether a floor ends the fast accepts at a ballot. For the member's own floor, this is a rule of safety: its
+ * acceptor rejects such a fast accept without saving a state, so the register could be fast-proposed twice at one ballot.
  */
 export function isOutbid(ballot: Ballot, floor: Ballot): boolean {
   return isFloor(floor) && floor.round >= ballot.round && !sameBallot(floor, ballot);
@@ -95,9 +95,9 @@ export function isFloor({ round }: Ballot): boolean {
   return round >= FIRST_ROUND;
 }
 
-/** Returns whether an opening is at a floor of the process that sent it. */
+/** Returns whether a fast accept is at a floor of the process that sent it. */
 export function isAtOwnFloor(
-  { ballot }: Pick<Opening, 'ballot'>,
+  { ballot }: Pick<FastAccept, 'ballot'>,
   { member, incarnation }: Pick<Credentials, 'member' | 'incarnation'>,
 ): boolean {
   return isFloor(ballot) && ballot.member === member && ballot.incarnation === incarnation;

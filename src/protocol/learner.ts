@@ -1,20 +1,20 @@
 import { type Ballot, compareBallots, type MemberId, sameBallot } from './ballot.ts';
 import { isFloor } from './floor.ts';
-import type { Decide, Opened, Opening, Reply } from './messages.ts';
+import type { Decide, FastAccept, FastAccepted, Reply } from './messages.ts';
 import type { Change } from './register.ts';
-import { isWhole, type OpeningVote, onOpened, outcomesOf, startOpening } from './round-zero.ts';
+import { type FastAcceptVote, isWhole, onFastAccepted, outcomesOf, startFastAccept } from './round-zero.ts';
 
-/** The number of writes whose openings are remembered for one member until it reports them as chosen. */
+/** The number of writes whose fast accepts are remembered for one member until it reports them as chosen. */
 const WRITES_MAX = 16_384;
 
-/** An opening that this member's acceptor was asked to accept. */
-interface OpeningRecord {
-  readonly opening: Opening;
+/** A fast accept that this member's acceptor was asked to accept. */
+interface FastAcceptRecord {
+  readonly fastAccept: FastAccept;
   /** The registers that the acceptor accepted. Undefined until its vote is on disk. */
   saved: readonly string[] | undefined;
   isChosen: boolean;
-  /** The votes that this member has counted, if the opening names it as a forwarder: see `passing.ts`. */
-  vote?: OpeningVote;
+  /** The votes that this member has counted, if the fast accept names it as a forwarder: see `passing.ts`. */
+  vote?: FastAcceptVote;
 }
 
 /** The findings of the learner. They need not be saved, because the member can ask for them again. */
@@ -24,21 +24,21 @@ export interface Learned {
   readonly markDecided: readonly string[];
 }
 
-/** The openings at one ballot. */
+/** The fast accepts at one ballot. */
 interface Series {
   readonly ballot: Ballot;
-  readonly openings: Map<number, OpeningRecord>;
+  readonly fastAccepts: Map<number, FastAcceptRecord>;
   writes: number;
 }
 
 const NOTHING_LEARNED: Learned = { decides: [], markDecided: [] };
 
 /**
- * Learns the decisions of openings (Paxos Made Simple §2.3). Their sender reports a batch as chosen by its
- * number alone, so the learner remembers each opening until that notice arrives. Forgetting one is safe:
+ * Learns the decisions of fast accepts (Paxos Made Simple §2.3). Their sender reports a batch as chosen by its
+ * number alone, so the learner remembers each fast accept until that notice arrives. Forgetting one is safe:
  * the member asks for the decision when it needs it.
  */
-export class OpeningLearner {
+export class FastAcceptLearner {
   readonly #writesMax: number;
   readonly #series = new Map<MemberId, Series>();
 
@@ -46,23 +46,23 @@ export class OpeningLearner {
     this.#writesMax = writesMax;
   }
 
-  /** Records an opening that this member's acceptor was just asked to accept. */
-  onOpening(opening: Opening): void {
-    const series = this.#newestSeriesOf(opening);
-    if (series === undefined || series.openings.has(opening.number)) return;
-    series.openings.set(opening.number, { opening, saved: undefined, isChosen: false });
-    series.writes += opening.writes.length;
-    for (const [number, { opening: oldest }] of series.openings) {
+  /** Records a fast accept that this member's acceptor was just asked to accept. */
+  onFastAccept(fastAccept: FastAccept): void {
+    const series = this.#newestSeriesOf(fastAccept);
+    if (series === undefined || series.fastAccepts.has(fastAccept.number)) return;
+    series.fastAccepts.set(fastAccept.number, { fastAccept, saved: undefined, isChosen: false });
+    series.writes += fastAccept.writes.length;
+    for (const [number, { fastAccept: oldest }] of series.fastAccepts) {
       if (series.writes <= this.#writesMax) return;
-      series.openings.delete(number);
+      series.fastAccepts.delete(number);
       series.writes -= oldest.writes.length;
     }
   }
 
-  /** Records the acceptor's replies to an opening, once its vote is on disk. */
-  onSaved(opening: Opening, replies: readonly Reply[]): Learned {
-    const series = this.#seriesOf(opening);
-    const record = series?.openings.get(opening.number);
+  /** Records the acceptor's replies to a fast accept, once its vote is on disk. */
+  onSaved(fastAccept: FastAccept, replies: readonly Reply[]): Learned {
+    const series = this.#seriesOf(fastAccept);
+    const record = series?.fastAccepts.get(fastAccept.number);
     if (series === undefined || record === undefined) return NOTHING_LEARNED;
     const names: string[] = [];
     for (const reply of replies) if (reply.type === 'accepted') names.push(reply.name);
@@ -70,13 +70,13 @@ export class OpeningLearner {
     return { decides: [], markDecided: releaseChosen(series, record) };
   }
 
-  /** Learns that all writes of an opening were chosen, as its sender reports. */
-  onChosen(of: Pick<Opening, 'ballot'>, number: number): Learned {
+  /** Learns that all writes of a fast accept were chosen, as its sender reports. */
+  onChosen(of: Pick<FastAccept, 'ballot'>, number: number): Learned {
     const series = this.#seriesOf(of);
-    const record = series?.openings.get(number);
+    const record = series?.fastAccepts.get(number);
     if (series === undefined || record === undefined || record.isChosen) return NOTHING_LEARNED;
     record.isChosen = true;
-    const { ballot, writes } = record.opening;
+    const { ballot, writes } = record.fastAccept;
     const decides = writes.map(
       ({ name, proposal }): Decide => ({ type: 'decide', name, decision: { ballot, proposal } }),
     );
@@ -84,15 +84,15 @@ export class OpeningLearner {
   }
 
   /**
-   * Counts the saved vote of one member on an opening, as its sender does. The opening itself is no vote: the sender's own
+   * Counts the saved vote of one member on a fast accept, as its sender does. The fast accept itself is no vote: the sender's own
    * acceptor may reject a write, or lose it in a crash.
    */
-  onVote(of: Pick<Opening, 'ballot'>, from: MemberId, opened: Opened, members: number): Learned {
-    const record = this.#seriesOf(of)?.openings.get(opened.number);
+  onVote(of: Pick<FastAccept, 'ballot'>, from: MemberId, fastAccepted: FastAccepted, members: number): Learned {
+    const record = this.#seriesOf(of)?.fastAccepts.get(fastAccepted.number);
     if (record === undefined) return NOTHING_LEARNED;
-    record.vote = onOpened(record.vote ?? startOpening(record.opening), from, opened);
+    record.vote = onFastAccepted(record.vote ?? startFastAccept(record.fastAccept), from, fastAccepted);
     const outcomes = outcomesOf(record.vote, members);
-    if (isWhole(outcomes)) return this.onChosen(of, opened.number);
+    if (isWhole(outcomes)) return this.onChosen(of, fastAccepted.number);
     const decides: Decide[] = [];
     for (const outcome of outcomes) {
       if (outcome.phase === 'chosen') decides.push({ type: 'decide', name: outcome.name, decision: outcome.decision });
@@ -101,42 +101,42 @@ export class OpeningLearner {
   }
 
   /**
-   * Records that this member got all writes of one of its own openings chosen. It knows the decisions already.
+   * Records that this member got all writes of one of its own fast accepts chosen. It knows the decisions already.
    * @returns the registers to mark as decided.
    */
-  onOwnChosen(of: Pick<Opening, 'ballot'>, number: number): readonly string[] {
+  onOwnChosen(of: Pick<FastAccept, 'ballot'>, number: number): readonly string[] {
     const series = this.#seriesOf(of);
-    const record = series?.openings.get(number);
+    const record = series?.fastAccepts.get(number);
     if (series === undefined || record === undefined) return [];
     record.isChosen = true;
     return releaseChosen(series, record);
   }
 
-  /** Returns undefined when no opening at this ballot is remembered. */
-  #seriesOf({ ballot }: Pick<Opening, 'ballot'>): Series | undefined {
+  /** Returns undefined when no fast accept at this ballot is remembered. */
+  #seriesOf({ ballot }: Pick<FastAccept, 'ballot'>): Series | undefined {
     const series = this.#series.get(ballot.member);
     return series !== undefined && sameBallot(series.ballot, ballot) ? series : undefined;
   }
 
-  /** Returns the record for the opening's ballot. A higher ballot of a member replaces a lower one, never the reverse. */
-  #newestSeriesOf(opening: Opening): Series | undefined {
-    const { ballot } = opening;
+  /** Returns the record for the fast accept's ballot. A higher ballot of a member replaces a lower one, never the reverse. */
+  #newestSeriesOf(fastAccept: FastAccept): Series | undefined {
+    const { ballot } = fastAccept;
     const known = this.#series.get(ballot.member);
-    if (known !== undefined && compareBallots(known.ballot, ballot) >= 0) return this.#seriesOf(opening);
-    const series: Series = { ballot, writes: 0, openings: new Map() };
+    if (known !== undefined && compareBallots(known.ballot, ballot) >= 0) return this.#seriesOf(fastAccept);
+    const series: Series = { ballot, writes: 0, fastAccepts: new Map() };
     this.#series.set(ballot.member, series);
     return series;
   }
 }
 
 /**
- * Forgets an opening that is both saved and chosen.
+ * Forgets a fast accept that is both saved and chosen.
  * @returns the registers to mark as decided.
  */
-function releaseChosen(series: Series, { opening, saved, isChosen }: OpeningRecord): readonly string[] {
+function releaseChosen(series: Series, { fastAccept, saved, isChosen }: FastAcceptRecord): readonly string[] {
   if (!isChosen || saved === undefined) return [];
-  series.openings.delete(opening.number);
-  series.writes -= opening.writes.length;
+  series.fastAccepts.delete(fastAccept.number);
+  series.writes -= fastAccept.writes.length;
   return saved;
 }
 
@@ -144,15 +144,15 @@ function releaseChosen(series: Series, { opening, saved, isChosen }: OpeningReco
 const FLOOR_SERIES_MIN = 2 ** 32;
 
 /**
- * Returns one number for the ballot of some openings, which rises with the ballot. Within an epoch, round 0 has one
- * member, and every other round has at most one floor at which registers are opened.
+ * Returns one number for the ballot of some fast accepts, which rises with the ballot. Within an epoch, round 0 has one
+ * member, and every other round has at most one floor at which registers are fast-proposed.
  */
 export function seriesOf(ballot: Ballot): number {
   return isFloor(ballot) ? FLOOR_SERIES_MIN + ballot.round : ballot.incarnation;
 }
 
 /**
- * Returns whether a member holds an opening, so that it may pass over the votes of its peers on it. At a floor, the others
+ * Returns whether a member holds a fast accept, so that it may pass over the votes of its peers on it. At a floor, the others
  * can choose a write that its own acceptor has rejected.
  * @param marked the number of the writes that it has both saved and marked as decided.
  */
@@ -164,10 +164,10 @@ export function isHeld(writes: number, marked: number): boolean {
 const GAPS_MAX = 1_024;
 
 /**
- * Remembers which openings of the latest series this member holds: it has accepted all their writes, and knows that they were
- * chosen. The openings are numbered without a gap, so only the missing ones take memory.
+ * Remembers which fast accepts of the latest series this member holds: it has accepted all their writes, and knows that they were
+ * chosen. The fast accepts are numbered without a gap, so only the missing ones take memory.
  */
-export class HeldOpenings {
+export class HeldFastAccepts {
   #series = 0;
   #first = 1;
   #last = 0;
@@ -188,7 +188,7 @@ export class HeldOpenings {
     this.#missing.delete(number);
   }
 
-  /** Returns whether this member holds the openings with these numbers. */
+  /** Returns whether this member holds the fast accepts with these numbers. */
   has(series: number, first: number, last: number): boolean {
     if (first > last) return true;
     if (series !== this.#series || first < this.#first || last > this.#last) return false;
@@ -196,46 +196,49 @@ export class HeldOpenings {
   }
 }
 
-/** The end of a member's journal, and the last part of it that has nothing but openings. */
+/**
+ * The end of a member's journal, and the last part of it that has nothing but fast accepts. Pages and backups have these
+ * fields under these names, and call a fast accept an opening.
+ */
 export interface JournalEnd {
   readonly commit: number;
-  /** The commit after which the journal has openings only: of one series, and in ascending order. */
+  /** The commit after which the journal has fast accepts only: of one series, and in ascending order. */
   readonly openingsAfter: number;
-  /** The series of those openings: see `seriesOf`. Released formats give the field this name. */
+  /** The series of those fast accepts: see `seriesOf`. */
   readonly incarnation: number;
-  /** The number of the last opening. */
+  /** The number of the last fast accept. */
   readonly opening: number;
 }
 
 /**
  * Returns the end of a journal after one more save.
- * @param openings the openings among the messages that the save answers.
+ * @param fastAccepts the fast accepts among the messages that the save answers.
  */
 export function extended(
   end: JournalEnd,
   commit: number,
   changes: readonly Change[],
-  openings: readonly Pick<Opening, 'ballot' | 'number'>[],
+  fastAccepts: readonly Pick<FastAccept, 'ballot' | 'number'>[],
 ): JournalEnd {
-  let { incarnation, opening } = end;
-  const last = openings.at(-1)?.ballot;
+  let { incarnation, opening: fastAccept } = end;
+  const last = fastAccepts.at(-1)?.ballot;
   let isInOrder = changes.every(
     ({ after }) => last !== undefined && sameBallot(after.promised, last) && !after.decided,
   );
-  for (const { ballot, number } of openings) {
-    isInOrder &&= seriesOf(ballot) === incarnation && number > opening;
+  for (const { ballot, number } of fastAccepts) {
+    isInOrder &&= seriesOf(ballot) === incarnation && number > fastAccept;
     incarnation = seriesOf(ballot);
-    opening = number;
+    fastAccept = number;
   }
-  return { commit, openingsAfter: isInOrder ? end.openingsAfter : commit, incarnation, opening };
+  return { commit, openingsAfter: isInOrder ? end.openingsAfter : commit, incarnation, opening: fastAccept };
 }
 
 /**
  * Returns whether a member holds every decision in a part of a peer's journal, so that it need not look through it. The
- * part must have openings only, and the member must hold all of them.
+ * part must have fast accepts only, and the member must hold all of them.
  * @param from the end of the part that the member has looked through.
  * @param to the end of the journal now.
- * @param holds tells whether the member has accepted all writes of some openings, and knows that they were chosen.
+ * @param holds tells whether the member has accepted all writes of some fast accepts, and knows that they were chosen.
  */
 export function mayPassOver(
   from: JournalEnd,

@@ -18,13 +18,13 @@ export interface Credentials {
   readonly session: string;
   /**
    * The number of commits that the store has finished. It never decreases, unless the store is replaced by an
-   * older copy. A hello carries the number at the start of the process.
+   * older copy. A heartbeat carries the number at the start of the process.
    */
   readonly commits: number;
 }
 
 /** Describes a member. Sent when it starts, and with every heartbeat. */
-export interface Hello {
+export interface Heartbeat {
   readonly credentials: Credentials;
   readonly members: readonly MemberId[];
   /** Whether the member's store may vote. See `enrolmentQuorum`. */
@@ -78,17 +78,17 @@ export interface KnownCluster extends Membership {
 }
 
 /**
- * Returns why the sender of a hello belongs to another cluster, or undefined if nothing shows that it does. A
+ * Returns why the sender of a heartbeat belongs to another cluster, or undefined if nothing shows that it does. A
  * cluster is defined by its name, its list of members and their enrolled stores. So two clusters with equal
  * names and lists differ in their stores.
  */
-export function foreignTo(known: KnownCluster, hello: Hello): Foreign | undefined {
-  const { credentials, enrolled, remembers } = hello;
+export function foreignTo(known: KnownCluster, heartbeat: Heartbeat): Foreign | undefined {
+  const { credentials, enrolled, remembers } = heartbeat;
   const { cluster, member, storeId } = credentials;
   if (cluster !== known.cluster) return 'other-cluster';
   const told = [{ member, storeId, enrolled }, ...remembers];
   if (credentials.epoch !== known.epoch) return isRelated(known, told) ? undefined : 'other-stores';
-  if (!sameMembers(known.members, hello.members)) return 'other-members';
+  if (!sameMembers(known.members, heartbeat.members)) return 'other-members';
   const isElsewhere = (one: KnownStore, counts: (other: KnownStore) => boolean) =>
     told.some((other) => other.member === one.member && other.storeId !== one.storeId && counts(other));
   const isMet = known.peers.some((peer) => peer.member === member && peer.storeId === storeId);
@@ -140,12 +140,12 @@ export function believesRefusal(
  * count.
  * @param record this member's record of the other one; undefined if the two never met.
  */
-export function admit(own: Membership, record: PeerRecord | undefined, hello: Hello): AdmissionResult {
-  const { cluster, member, storeId, incarnation, session, commits } = hello.credentials;
-  const told = { storeId, incarnation, session, commits, enrolled: hello.enrolled };
+export function admit(own: Membership, record: PeerRecord | undefined, heartbeat: Heartbeat): AdmissionResult {
+  const { cluster, member, storeId, incarnation, session, commits } = heartbeat.credentials;
+  const told = { storeId, incarnation, session, commits, enrolled: heartbeat.enrolled };
   if (cluster !== own.cluster) return refused('other-cluster');
   if (!own.members.includes(member)) return refused('not-a-member');
-  if (!sameMembers(own.members, hello.members)) return refused('other-members');
+  if (!sameMembers(own.members, heartbeat.members)) return refused('other-members');
   return record === undefined ? { admitted: true, record: told } : admitAgain(record, told);
 }
 

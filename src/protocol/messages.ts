@@ -82,7 +82,7 @@ export interface RetiredReply {
 export type Reply = Promised | AcceptedReply | Rejected | DecidedReply | HeldReply | RetiredReply;
 
 /*
- * The messages of openings, which take one round trip. They describe a batch as a whole and cannot be split.
+ * The messages of fast accepts, which take one round trip. They describe a batch as a whole and cannot be split.
  */
 
 /** A register to write, and the proposal for it. */
@@ -92,19 +92,19 @@ export interface Write {
 }
 
 /** Phase 2a for a batch that needs no phase 1 of its own. See `round-zero.ts` and `floor.ts`. */
-export interface Opening {
+export interface FastAccept {
   /** `(0, home, incarnation)`, or a floor that the sender has raised. */
   readonly ballot: Ballot;
-  /** The number of this opening among those at its ballot. It starts at 1 and only rises. */
+  /** The number of this fast accept among those at its ballot. It starts at 1 and only rises. */
   readonly number: number;
-  /** Names each register once. Empty in a message that only reports openings as chosen. */
+  /** Names each register once. Empty in a message that only reports fast accepts as chosen. */
   readonly writes: readonly Write[];
-  /** The numbers of earlier openings at this ballot whose writes were all chosen. */
+  /** The numbers of earlier fast accepts at this ballot whose writes were all chosen. */
   readonly chosen: readonly number[];
 }
 
-/** Phase 2b: accepts every write of an opening, except those in `refusals`. */
-export interface Opened {
+/** Phase 2b: accepts every write of a fast accept, except those in `refusals`. */
+export interface FastAccepted {
   readonly number: number;
   /** The writes that were not accepted, because of a higher promise, a decision or retirement. */
   readonly refusals: readonly (Rejected | DecidedReply | RetiredReply)[];

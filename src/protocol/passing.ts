@@ -1,11 +1,11 @@
 import type { MemberId } from './ballot.ts';
-import type { Opening } from './messages.ts';
+import type { FastAccept } from './messages.ts';
 import { majority } from './quorum.ts';
 
 /*
- * One round trip from another region. A member passes its writes to the member that opens. The openings name it as a
- * **forwarder**, so acceptors send it their saved votes, and it counts a quorum as the opener does (Paxos Made Simple §2.3):
- * see `OpeningLearner.onVote`. No rule of acceptors changes.
+ * One round trip from another region. A member passes its writes to the member that fast-proposes. The fast accepts name it as a
+ * **forwarder**, so acceptors send it their saved votes, and it counts a quorum as the fast proposer does (Paxos Made Simple §2.3):
+ * see `FastAcceptLearner.onVote`. No rule of acceptors changes.
  *
  * A write that was passed may be chosen at any later time. So it counts as proposed, and is never refused.
  */
@@ -16,7 +16,7 @@ export interface RegionReport {
   readonly region: string | null;
   readonly isLeader: boolean;
   /** Whether it is the leader, and decides new registers in one round trip. */
-  readonly isOpening: boolean;
+  readonly isFastPath: boolean;
 }
 
 /** Returns whether the members are in several regions. */
@@ -34,14 +34,14 @@ export function takesRegion(region: string | null, others: readonly RegionReport
 }
 
 /**
- * Returns the members that an opening asks to answer at once; all members if empty. A forwarder needs its own vote, and in
+ * Returns the members that a fast accept asks to answer at once; all members if empty. A forwarder needs its own vote, and in
  * a large cluster that of a member near it.
  */
 export function awaitedFor(lastQuorum: readonly MemberId[], forwarders: readonly MemberId[]): readonly MemberId[] {
   return forwarders.length === 0 ? lastQuorum : [];
 }
 
-/** Returns whether a member sends its vote to the forwarders. Of three members, a forwarder and the opener are a quorum. */
-export function sharesVote(member: MemberId, { ballot }: Pick<Opening, 'ballot'>, members: number): boolean {
+/** Returns whether a member sends its vote to the forwarders. Of three members, a forwarder and the fast proposer are a quorum. */
+export function sharesVote(member: MemberId, { ballot }: Pick<FastAccept, 'ballot'>, members: number): boolean {
   return member === ballot.member || majority(members) > 2;
 }

@@ -87,13 +87,13 @@ export function isFloorRegister(name: string): boolean {
   return isOfEpochs(name) && name.endsWith('.floor');
 }
 
-/** Returns whether a register chooses the members of an epoch, and does not hold a part of a carryover. */
+/** Returns whether a register chooses the members of an epoch, and does not hold a part of a state transfer. */
 export function choosesMembers(name: string): boolean {
   return isOfEpochs(name) && !name.includes('.', PREFIX.length);
 }
 
-/** Returns the epoch whose carryover a register holds a part of; undefined for any other register. */
-export function epochOfCarryover(name: string): number | undefined {
+/** Returns the epoch whose transferred state a register holds a part of; undefined for any other register. */
+export function epochOfTransfer(name: string): number | undefined {
   const isPart = isOfEpochs(name) && !choosesMembers(name) && !isFloorRegister(name);
   return isPart ? Number.parseInt(name.slice(PREFIX.length), 10) : undefined;
 }

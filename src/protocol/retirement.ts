@@ -233,7 +233,7 @@ export function onRetiredRequest(state: RegisterState, { type, name }: { type: s
 }
 
 /**
- * Returns whether a member must leave a register alone: neither open it, nor carry it over into the next epoch. Both rely
+ * Returns whether a member must leave a register alone: neither fast-propose it, nor carry it over into the next epoch. Both rely
  * on what stores lack, and could put another value in place of a chosen one that is erased. Ask after the states were
  * loaded.
  */

@@ -4,29 +4,29 @@ import { countsForList, decisionIn, journalsToList, mayFollow, mustTake } from '
 import {
   adopted,
   bestSeals,
-  carriedOver,
-  carryoverParts,
   hasContinuing,
   hasEnded,
   heldJournals,
   isOver,
   isRecent,
   mayEnter,
-  mustCarryOver,
+  mustTransfer,
   onSealedRequest,
   patienceMs,
+  transferParts,
+  transferred,
 } from './epochs.ts';
 import {
   isAtOwnFloor,
   isOutbid,
   journalEndFor,
-  journalsToOpen,
+  journalsForFastPath,
   mustRaiseFloor,
   onRaise,
   onReserve,
   rejectionByFloor,
 } from './floor.ts';
-import { isHeld, mayPassOver, OpeningLearner } from './learner.ts';
+import { FastAcceptLearner, isHeld, mayPassOver } from './learner.ts';
 import { agreedTime, movedMark } from './marks.ts';
 import {
   admit,
@@ -48,20 +48,20 @@ import { outcomeOf, outcomeOnTimeout } from './register.ts';
 import { isClosed, mustTakeRules, onRetiredRequest } from './retirement.ts';
 import {
   acceptsOf,
+  fastAcceptBallot,
+  fastAcceptedOf,
+  isFastAcceptSettled,
   isFromHome,
-  isOpeningSettled,
   isWhole,
-  mayOpen,
-  onOpened,
-  openedOf,
-  openingBallot,
+  mayFastPropose,
+  onFastAccepted,
   outcomesOf,
 } from './round-zero.ts';
 import { isFar, isHome, mayTakeWrites, mustActAsLeader } from './succession.ts';
 
 /**
  * Every rule that the proof relies on, as one object that a member is given. `npm run explore` searches
- * these functions, the simulation runs them, and a planted mistake replaces one of them.
+ * these functions, the simulation runs them, and a seeded bug replaces one of them.
  *
  * `shouldGiveUp`, `isFar` and `patienceMs` are only policy: they decide how long a member waits, and no result of theirs is unsafe.
  * They are here so that the simulation can replace them.
@@ -80,25 +80,25 @@ export const RULES = Object.freeze({
   shouldGiveUp,
   /** Home, in round 0. */
   isHome,
-  mayOpen,
+  mayFastPropose,
   isFromHome,
-  openingBallot,
+  fastAcceptBallot,
   acceptsOf,
-  openedOf,
-  onOpened,
-  isOpeningSettled,
+  fastAcceptedOf,
+  onFastAccepted,
+  isFastAcceptSettled,
   outcomesOf,
   isWhole,
   /** Floor. */
   onRaise,
   rejectionByFloor,
   journalEndFor,
-  journalsToOpen,
+  journalsForFastPath,
   onReserve,
   isOutbid,
   isAtOwnFloor,
   /** Learner. */
-  newLearner: () => new OpeningLearner(),
+  newLearner: () => new FastAcceptLearner(),
   /** Regions. */
   takesRegion,
   awaitedFor,
@@ -132,9 +132,9 @@ export const RULES = Object.freeze({
   hasEnded,
   hasContinuing,
   bestSeals,
-  mustCarryOver,
-  carriedOver,
-  carryoverParts,
+  mustTransfer,
+  transferred,
+  transferParts,
   adopted,
   isRecent,
   heldJournals,

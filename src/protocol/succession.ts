@@ -13,7 +13,7 @@ export function succession(members: readonly MemberId[]): readonly MemberId[] {
   return [...members].sort();
 }
 
-/** Returns whether a member is the home, and so may open registers. */
+/** Returns whether a member is the home, and so may fast-propose registers. */
 export function isHome(member: MemberId, [home]: readonly MemberId[]): boolean {
   return member === home;
 }
@@ -31,7 +31,7 @@ export function mayTakeWrites(heard: number, members: number): boolean {
  * Returns whether a member acts as leader, that is, takes the clients' writes because nobody ahead
  * of it in the succession does.
  * @param ahead for each member ahead of it, whether that member is gone.
- * @param _isActingLeader whether it acts as leader already. The rule does not need it; planted mistakes do.
+ * @param _isActingLeader whether it acts as leader already. The rule does not need it; seeded bugs do.
  */
 export function mustActAsLeader(ahead: readonly boolean[], _isActingLeader: boolean): boolean {
   return ahead.every((isGone) => isGone);
@@ -39,7 +39,7 @@ export function mustActAsLeader(ahead: readonly boolean[], _isActingLeader: bool
 
 /**
  * Returns whether a message spends longer on the network than the members spend on a batch. It affects speed only.
- * @param roundTripMs the round trip to the nearest majority, as a hello measures it: with the work of both members.
+ * @param roundTripMs the round trip to the nearest majority, as a heartbeat measures it: with the work of both members.
  */
 export function isFar(roundTripMs: number): boolean {
   return roundTripMs >= 2;

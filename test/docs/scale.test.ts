@@ -46,7 +46,7 @@ test('a service cannot have an answer of a member written to a register', async 
   expect(groups.decidersOf('users.3')).toEqual([]);
 });
 
-/** No member may use this subject, so its denial shows that NATS has judged everything that was sent before. */
+/** No member may use this subject, so its denial shows that NATS has checked everything that was sent before. */
 const FORBIDDEN = 'forbidden';
 
 /** Returns the subjects that NATS denies to the member n1, of those that it tries. */

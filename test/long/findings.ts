@@ -40,7 +40,7 @@ export function amounts(byUnit: Record<string, number>): string {
 
 function plantedMistakes(caught: number, missed: number): Findings {
   const planted = caught + missed;
-  return { covered: amounts({ 'planted mistakes': planted }), mistakes: { caught, planted } };
+  return { covered: amounts({ 'seeded bugs': planted }), mistakes: { caught, planted } };
 }
 
 function testsThat(verb: 'passed' | 'failed', output: string): number {

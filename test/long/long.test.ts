@@ -2,7 +2,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { readPage } from '../docs/page.ts';
-import { controlRow, controlsHeader, row, worldRow } from '../faults/explore/print.ts';
+import { configRow, controlRow, controlsHeader, row } from '../faults/explore/print.ts';
 import { temporaryDirectory } from '../support/host.ts';
 import * as read from './findings.ts';
 import { runStep } from './run-step.ts';
@@ -124,9 +124,9 @@ test('a figure that was worse or inconclusive stays in its row, whatever passes 
   expect(cells(CHANGED)[0]).toBe('passed; **unexplained**: WORSE a: 0.80 x; inconclusive b: 0.85 x');
 });
 
-test('the planted mistakes among the tests of a step are counted, and a step without any does not pass', async () => {
+test('the seeded bugs among the tests of a step are counted, and a step without any does not pass', async () => {
   const reader = read.testedMistakes(/finds|is caught/);
-  const lines = [' ✓ a > the judge finds b 3ms', ' × a > c is caught', ' ✓ a > d', ' ↓ a > the judge finds e'];
+  const lines = [' ✓ a > the checker finds b 3ms', ' × a > c is caught', ' ✓ a > d', ' ↓ a > the checker finds e'];
   expect(reader([...lines, '  Tests  1 failed | 2 passed | 1 skipped (4)'].join('\n'))).toEqual({
     covered: '3 tests',
     violations: 1,
@@ -183,7 +183,7 @@ test('the states, violations and surviving mistakes of a search are counted', ()
   const clean = { states: 1_500, transitions: 9_000, depth: 7, tookMs: 100, complete: true, violation: undefined };
   const broken = { ...clean, complete: false, violation: { what: 'two values' } as never };
   const output = [
-    ...[clean, { ...clean, complete: false }, broken].map((found) => worldRow('a world of 3', found)),
+    ...[clean, { ...clean, complete: false }, broken].map((found) => configRow('a world of 3', found)),
     `\n${controlsHeader()}\n`,
     ...[broken, broken, clean].map((found) => controlRow('a mistake', found, 4)),
     '',

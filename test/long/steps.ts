@@ -48,7 +48,7 @@ const newest = (script: keyof typeof scripts, flags = '') => `${NEWEST} env ${sc
 const LIBRARY_TESTS =
   'test/client/ test/common/nats-libraries/ test/node/embedded/ test/recipes/ --exclude "**/{known-faults,simulated}.*"';
 
-/** These long tests have steps of their own. Most of those count the planted mistakes among them. */
+/** These long tests have steps of their own. Most of those count the seeded bugs among them. */
 const APART = {
   simulation: 'test/faults/simulation/**',
   torture: 'test/faults/torture/**',
@@ -90,19 +90,13 @@ const SHARING: readonly Step[] = [
   timed('simulate-minority', 10, read.simulation, newest('simulate', '--minority')),
   timed('simulate-tools', 10, read.simulation, newest('simulate', '--tools')),
   whole('simulate-one-fault', 45, read.simulation, newest('simulate', '--one-fault')),
-  mistakesOf(
-    'simulate-mistakes',
-    60,
-    APART.simulation,
-    /a planted mistake is caught|the judge finds/,
-    '--maxWorkers 1',
-  ),
+  mistakesOf('simulate-mistakes', 60, APART.simulation, /a seeded bug is caught|the checker finds/, '--maxWorkers 1'),
   { ...timed('power-cut', 10, read.powerCuts, newest('power-cut')), once: '--minutes 1' },
   whole('power-cut-mistakes', 20, read.listedMistakes, newest('power-cut', '--controls')),
-  mistakesOf('salvage', 60, APART.salvage, /the judge finds/),
+  mistakesOf('salvage', 60, APART.salvage, /the checker finds/),
   { ...timed('middleware', 20, read.middleware, newest('test:middleware')), once: '--minutes 0' },
   { ...timed('programs', 20, read.programs, newest('test:programs')), once: '--minutes 0' },
-  mistakesOf('programs-mistakes', 30, APART.programs, /the judge finds/),
+  mistakesOf('programs-mistakes', 30, APART.programs, /the checker finds/),
   timed('lead', 20, read.elections, newest('test:lead')),
   whole('lead-mistakes', 20, read.listedMistakes, newest('test:lead', '--mistakes')),
   ...Object.entries(PARTS).map(([name, part]) => mutationOf(name, part)),

@@ -34,7 +34,7 @@ export function withSummary(page: string, rows: readonly Row[]): string {
     return `| ${cells.join(' | ')} |`;
   });
   return withBlock(page, [
-    '| tool | steps passed | covered | planted mistakes caught |',
+    '| tool | steps passed | covered | seeded bugs caught |',
     '| --- | ---: | --- | ---: |',
     ...lines,
   ]);
@@ -44,7 +44,7 @@ export function withSummary(page: string, rows: readonly Row[]): string {
 function totalsOf(runs: readonly Run[]): string {
   const totals = new Map<string, number>();
   for (const words of runs.flatMap(({ covered }) => covered.split(', '))) {
-    const [, amount = '', unit] = /^([\d,]+) (?!planted mistakes)(.*)/.exec(words) ?? [];
+    const [, amount = '', unit] = /^([\d,]+) (?!seeded bugs)(.*)/.exec(words) ?? [];
     if (unit !== undefined) totals.set(unit, (totals.get(unit) ?? 0) + Number(amount.replaceAll(',', '')));
   }
   return amounts(Object.fromEntries(totals));

@@ -33,7 +33,7 @@ export function withTable(page: string, rows: readonly Row[]): string {
     `**${rows.filter((row) => row.hasPassed).length} of ${rows.length} steps have passed in full.**`,
     ...(usual === undefined ? [] : [`A step ran on ${usual}, unless its row says otherwise.`]),
     '',
-    '| step | source | result | covered | planted mistakes caught | violations | minutes |',
+    '| step | source | result | covered | seeded bugs caught | violations | minutes |',
     '| --- | --- | --- | --- | ---: | ---: | ---: |',
     ...rows.map(({ step, source, runs }) => {
       const cells = [`\`${step.name}\``, source, ...cellsOf(runs, source, usual), runs.at(-1)?.tookMinutes ?? ''];

@@ -30,9 +30,9 @@ function world() {
     await clock.pass(DEFAULT_SETTINGS.joinListenMs);
     const { members, epoch } = store.identity;
     const sender = { ...processOf('n2'), epoch };
-    const hello = { credentials: sender, members, enrolled: true, remembers: [] };
-    const answer: PeerMessage = { type: 'welcome', sender, hello };
-    asked.findLast(({ message }) => message.type === 'hello')?.answer(answer);
+    const heartbeat = { credentials: sender, members, enrolled: true, remembers: [] };
+    const answer: PeerMessage = { type: 'welcome', sender, heartbeat };
+    asked.findLast(({ message }) => message.type === 'heartbeat')?.answer(answer);
     await settled();
   };
   /** n2 says that it votes in a later epoch, and gives its journal, in which nothing is. */
@@ -40,7 +40,7 @@ function world() {
     const replicas = [...REPLICAS].sort((a, b) => +(b.member === home) - +(a.member === home));
     const sender = { ...processOf('n2'), epoch: number };
     asked
-      .findLast(({ message }) => message.type === 'hello')
+      .findLast(({ message }) => message.type === 'heartbeat')
       ?.answer({
         type: 'moved',
         sender,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { PeerMessage } from '../../src/common/ports.ts';
 import { DEFAULT_SETTINGS } from '../../src/common/settings.ts';
-import type { Opening } from '../../src/protocol/messages.ts';
+import type { FastAccept } from '../../src/protocol/messages.ts';
 import { settled } from '../support/member/manual-clock.ts';
 import { processOf } from '../support/member/process.ts';
 import { ballotOf, proposal } from '../support/paxos.ts';
@@ -9,8 +9,8 @@ import { world } from './member-world.ts';
 
 const { lingerMs, drainTimeoutMs } = DEFAULT_SETTINGS;
 const WRITES = [{ name: 'r', proposal: proposal('v') }];
-const OPENING: Opening = { ballot: ballotOf(0, 'n1', 3), number: 1, writes: WRITES, chosen: [] };
-const OPEN: PeerMessage = { type: 'open', sender: processOf('n1'), opening: OPENING, awaited: [] };
+const FAST_ACCEPT: FastAccept = { ballot: ballotOf(0, 'n1', 3), number: 1, writes: WRITES, chosen: [] };
+const OPEN: PeerMessage = { type: 'fastAccept', sender: processOf('n1'), fastAccept: FAST_ACCEPT, awaited: [] };
 const PREPARE: PeerMessage = {
   type: 'requests',
   sender: processOf('n3'),
@@ -19,14 +19,14 @@ const PREPARE: PeerMessage = {
 const QUERY: PeerMessage = { type: 'requests', sender: processOf('n3'), requests: [{ type: 'query', name: 'r' }] };
 
 describe('a member that is not let in yet', () => {
-  test('neither votes on an opening nor saves it, and does both once a majority has let it in', async () => {
+  test('neither votes on a fast accept nor saves it, and does both once a majority has let it in', async () => {
     const { store, answers, receive, start, welcome } = world();
     await start();
     await receive(OPEN);
     expect([store.commits, answers]).toEqual([0, []]);
     await welcome();
     await receive(OPEN);
-    expect([store.commits, answers.map(({ type }) => type)]).toEqual([1, ['opened']]);
+    expect([store.commits, answers.map(({ type }) => type)]).toEqual([1, ['fastAccepted']]);
   });
 
   // An old copy that saved what it was sent would come nearer to its original with every start.
@@ -85,7 +85,7 @@ describe('decisions that a member makes in rounds', () => {
 });
 
 describe('a member that drains', () => {
-  test('at once where nothing is under way; it closes its store, says no more hellos, and has not failed', async () => {
+  test('at once where nothing is under way; it closes its store, says no more heartbeats, and has not failed', async () => {
     const { member, serve, clock, ends, receive, answers, asked } = world();
     await serve();
     await member.drain();
@@ -105,7 +105,11 @@ describe('a member that drains', () => {
     await welcome('n2');
     member.requests.write('r', proposal('v'), () => undefined);
     await settled();
-    askedOf('open')[0]?.answer({ type: 'opened', sender: processOf('n2'), opened: { number: 1, refusals: [] } });
+    askedOf('fastAccept')[0]?.answer({
+      type: 'fastAccepted',
+      sender: processOf('n2'),
+      fastAccepted: { number: 1, refusals: [] },
+    });
     await settled();
     // A decision that another member made lingers before it is saved, and news of the own one before it is sent.
     const decision = { ballot: ballotOf(1, 'n3'), proposal: proposal('x') };
@@ -169,7 +173,7 @@ describe('a member that drains', () => {
     member.requests.read('r', () => undefined);
     void member.drain();
     await receive(OPEN);
-    expect(answers.map(({ type }) => type)).toEqual(['opened']);
+    expect(answers.map(({ type }) => type)).toEqual(['fastAccepted']);
     await clock.pass(drainTimeoutMs - 1);
     expect(ends).toEqual([]);
     await clock.pass(1);
@@ -250,7 +254,7 @@ describe('a member that must stop', () => {
     expect(closed).toBe(1);
   });
 
-  test('before it was started does so as it starts: it says goodbye once, and hello to nobody', async () => {
+  test('before it was started does so as it starts: it says goodbye once, and heartbeat to nobody', async () => {
     const { member, start, clock, announced, asked, ends } = world();
     const reason = new Error('the connection is closed');
     member.abort(reason as never);

@@ -24,11 +24,15 @@ async function home(settings: Partial<Settings> = {}) {
     made.member.requests.read(name, (result) => results.push(result));
     return results;
   };
-  /** n2 accepts all that was opened. */
+  /** n2 accepts all that was fast-proposed. */
   const accept = async () => {
-    for (const { message, answer } of made.askedOf('open')) {
-      if (message.type !== 'open') continue;
-      answer({ type: 'opened', sender: processOf('n2'), opened: { number: message.opening.number, refusals: [] } });
+    for (const { message, answer } of made.askedOf('fastAccept')) {
+      if (message.type !== 'fastAccept') continue;
+      answer({
+        type: 'fastAccepted',
+        sender: processOf('n2'),
+        fastAccepted: { number: message.fastAccept.number, refusals: [] },
+      });
     }
     await settled();
   };
@@ -57,7 +61,7 @@ describe('a write', () => {
     expect(made.write('r', 'a')).toMatchObject([{ outcome: 'won' }]);
     expect(made.write('r', 'b')).toMatchObject([{ outcome: 'lost', decision: { proposal: proposal('a') } }]);
     await settled();
-    expect(made.askedOf('open')).toEqual([]);
+    expect(made.askedOf('fastAccept')).toEqual([]);
     expect(made.member.status().pending).toBe(0);
   });
 
@@ -74,7 +78,7 @@ describe('a write', () => {
       openingsInFlightMax: 1,
       phaseTimeoutMs: 10 * operationTimeoutMs,
     });
-    // Members that answer at once are near, so a second opening waits for the first.
+    // Members that answer at once are near, so a second fast accept waits for the first.
     await clock.pass(DEFAULT_SETTINGS.heartbeatMs);
     await welcome('n2');
     const first = write('a', 'v');
@@ -84,8 +88,10 @@ describe('a write', () => {
     expect(first).toEqual([{ outcome: 'unknown' }]);
     expect(second).toMatchObject([{ outcome: 'refused', code: 429 }]);
     await clock.pass(20 * operationTimeoutMs);
-    const opened = askedOf('open').flatMap(({ message }) => (message.type === 'open' ? message.opening.writes : []));
-    expect(opened.some(({ name }) => name === 'b')).toBe(false);
+    const fastAccepted = askedOf('fastAccept').flatMap(({ message }) =>
+      message.type === 'fastAccept' ? message.fastAccept.writes : [],
+    );
+    expect(fastAccepted.some(({ name }) => name === 'b')).toBe(false);
   });
 });
 
@@ -119,7 +125,7 @@ describe('a member that does not serve', () => {
         void member.drain();
       }
       await settled();
-      const before = askedOf('open').length;
+      const before = askedOf('fastAccept').length;
       const decision = { ballot: ballotOf(1), proposal: proposal('a') };
       store.registersHeld.set('known', { promised: decision.ballot, accepted: decision, decided: true });
       const results: unknown[] = [];
@@ -130,7 +136,7 @@ describe('a member that does not serve', () => {
       await settled();
       expect(member.status().state).toBe(state);
       expect(results).toEqual([NOT_STARTED, NOT_STARTED, NOT_STARTED, NOT_STARTED]);
-      expect(askedOf('open')).toHaveLength(before);
+      expect(askedOf('fastAccept')).toHaveLength(before);
     }
   });
 });

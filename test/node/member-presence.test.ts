@@ -11,8 +11,8 @@ const { joinListenMs, heartbeatMs } = DEFAULT_SETTINGS;
 function stranger(stage: Stage): Presence {
   const storeId = 'disk-of-b1';
   const sender = { cluster: 'other', member: 'b1', storeId, epoch: 0, incarnation: 1, session: 'sb', commits: 0 };
-  const hello = { credentials: sender, members: ['b1'], enrolled: true, remembers: [] };
-  return { type: 'presence', sender, hello, stage };
+  const heartbeat = { credentials: sender, members: ['b1'], enrolled: true, remembers: [] };
+  return { type: 'presence', sender, heartbeat, stage };
 }
 
 test('a member tells of the learners of its cluster that it hears, until they have left or are silent', async () => {
@@ -20,7 +20,7 @@ test('a member tells of the learners of its cluster that it hears, until they ha
   await serve();
   const { cluster } = store.identity;
   const learner = (name: string, stage: Stage, of = cluster): Presence => {
-    const { hello, ...message } = stranger(stage);
+    const { heartbeat, ...message } = stranger(stage);
     const sender = {
       ...message.sender,
       cluster: of,
@@ -29,7 +29,7 @@ test('a member tells of the learners of its cluster that it hears, until they ha
       epoch: -1,
       session: name,
     };
-    return { ...message, sender, hello: { ...hello, credentials: sender, members: store.identity.members } };
+    return { ...message, sender, heartbeat: { ...heartbeat, credentials: sender, members: store.identity.members } };
   };
   for (const one of [learner('o1', 'joining'), learner('o2', 'joining'), learner('o3', 'joining', 'other')]) {
     await receive(one);
@@ -46,9 +46,9 @@ test('members that were restored from different backups are told so', async () =
   const { member, store, events, receive } = world();
   Object.assign(store, { identity: { ...store.identity, cluster: 'restored-0123456789ab' } });
   member.start();
-  const { hello, ...message } = stranger('joining');
+  const { heartbeat, ...message } = stranger('joining');
   const sender = { ...message.sender, cluster: 'restored-ba9876543210' };
-  await receive({ ...message, sender, hello: { ...hello, credentials: sender } });
+  await receive({ ...message, sender, heartbeat: { ...heartbeat, credentials: sender } });
   expect(events).toContainEqual(
     expect.objectContaining({ type: 'trouble', what: expect.stringMatching(/from different backups/) }),
   );

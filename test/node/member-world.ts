@@ -55,16 +55,17 @@ export function world({ self = 'n2', settings = {}, met = MEMBERS, enrolled = me
   };
   /** What was asked of others, by type. */
   const askedOf = (type: PeerMessage['type']) => asked.filter(({ message }) => message.type === type);
-  const answerHello = async (answer: PeerMessage) => {
-    askedOf('hello').at(-1)?.answer(answer);
+  const answerHeartbeat = async (answer: PeerMessage) => {
+    askedOf('heartbeat').at(-1)?.answer(answer);
     await settled();
   };
   const welcome = (from = 'n1') => {
     const sender = processOf(from);
-    const hello = { credentials: sender, members: MEMBERS, enrolled: true, remembers: [] };
-    return answerHello({ type: 'welcome', sender, hello });
+    const heartbeat = { credentials: sender, members: MEMBERS, enrolled: true, remembers: [] };
+    return answerHeartbeat({ type: 'welcome', sender, heartbeat });
   };
-  const refuse = (from: string, refusal: Refusal) => answerHello({ type: 'refusal', sender: processOf(from), refusal });
+  const refuse = (from: string, refusal: Refusal) =>
+    answerHeartbeat({ type: 'refusal', sender: processOf(from), refusal });
   /** Starts it, and has it listen for as long as it must before it may join. */
   const start = async () => {
     member.start();

@@ -11,14 +11,14 @@ async function hearingN1() {
   const around = world();
   await around.serve();
   const sender = processOf('n1');
-  const hello = { credentials: sender, members: ['n1', 'n2', 'n3'], enrolled: true, remembers: [] };
-  /** @param lateBy the heartbeats after which n1 answers a hello. By default it never does. */
+  const heartbeat = { credentials: sender, members: ['n1', 'n2', 'n3'], enrolled: true, remembers: [] };
+  /** @param lateBy the heartbeats after which n1 answers a heartbeat. By default it never does. */
   const beat = async (times: number, lateBy?: number) => {
     for (let beats = 0; beats < times; beats += 1) {
-      await around.receive({ type: 'hello', sender, hello });
+      await around.receive({ type: 'heartbeat', sender, heartbeat });
       await around.clock.pass(heartbeatMs);
-      const asked = lateBy === undefined ? undefined : around.askedOf('hello').at(-1 - lateBy);
-      if (asked?.isStopped === false) asked.answer({ type: 'welcome', sender, hello });
+      const asked = lateBy === undefined ? undefined : around.askedOf('heartbeat').at(-1 - lateBy);
+      if (asked?.isStopped === false) asked.answer({ type: 'welcome', sender, heartbeat });
       await settled();
     }
   };

@@ -17,7 +17,7 @@ async function removed(peers: { readonly met: string[]; readonly enrolled?: stri
   const hearFrom = async (member: string, storeId = `disk-of-${member}`) => {
     const sender = processOf(member, { epoch: 1, storeId });
     const moved: PeerMessage = { type: 'moved', sender, epoch: NEXT };
-    askedOf('hello').at(-1)?.answer(moved);
+    askedOf('heartbeat').at(-1)?.answer(moved);
     await settled();
   };
   return { hearFrom, ends };

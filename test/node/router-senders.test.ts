@@ -3,19 +3,19 @@ import type { PeerMessage } from '../../src/common/ports.ts';
 import type { Credentials } from '../../src/protocol/membership.ts';
 import { processOf } from '../support/member/process.ts';
 import { ballotOf, QUERY } from '../support/paxos.ts';
-import { openingOf, world } from './roles/messenger-world.ts';
+import { fastAcceptOf, world } from './roles/messenger-world.ts';
 
 const FLOOR = ballotOf(2, 'n3', 3);
 
 function messagesOf(sender: Credentials): PeerMessage[] {
   return [
     { type: 'requests', sender, requests: [QUERY] },
-    { type: 'open', sender, opening: { ...openingOf('a'), ballot: FLOOR }, awaited: [] },
+    { type: 'fastAccept', sender, fastAccept: { ...fastAcceptOf('a'), ballot: FLOOR }, awaited: [] },
     { type: 'raise', sender, ballot: FLOOR },
   ];
 }
 
-describe('requests, openings and raises reach the acceptor', () => {
+describe('requests, fast accepts and raises reach the acceptor', () => {
   const jobsFor = (sender: Credentials, options = {}) => {
     const { receive, jobs } = world(options);
     for (const message of messagesOf(sender)) receive(message);

@@ -25,7 +25,7 @@ describe('a write at the home', () => {
     const { result, tookMs } = await passing(cluster.write('n1', 'r', 'v'), 10);
     expect(result).toMatchObject({ outcome: 'won', decision: { ballot: { round: 0, member: 'n1', incarnation: 1 } } });
     expect(tookMs).toBe(2);
-    expect(sent('open')).toEqual(['n1>n2', 'n1>n3']);
+    expect(sent('fastAccept')).toEqual(['n1>n2', 'n1>n3']);
     expect(sent('requests')).toEqual([]);
   });
 
@@ -46,14 +46,14 @@ describe('a write at the home', () => {
     expect(sent('requests')).toEqual([]);
   });
 
-  test('goes along with those of the same moment in one opening, and all become known by the same news', async () => {
+  test('goes along with those of the same moment in one fast accept, and all become known by the same news', async () => {
     const writes = ['a', 'b', 'c'].map((name) => cluster.write('n1', name, 'v'));
     await cluster.clock.pass(10);
     expect(writes.map(({ result }) => result?.outcome)).toEqual(['won', 'won', 'won']);
-    expect(sent('open')).toEqual(['n1>n2', 'n1>n3']);
-    expect(sent('opened')).toEqual(['n2>n1', 'n3>n1']);
+    expect(sent('fastAccept')).toEqual(['n1>n2', 'n1>n3']);
+    expect(sent('fastAccepted')).toEqual(['n2>n1', 'n3>n1']);
     await cluster.clock.pass(newsDelayMs + 10);
-    expect(sent('open')).toEqual(['n1>n2', 'n1>n3', 'n1>n2', 'n1>n3']);
+    expect(sent('fastAccept')).toEqual(['n1>n2', 'n1>n3', 'n1>n2', 'n1>n3']);
     for (const store of cluster.stores.values()) expect(store.noted).toEqual(['a', 'b', 'c']);
   });
 });
@@ -64,10 +64,10 @@ describe('a home that is down', () => {
     await cluster.clock.pass(2 * chargeSilentMs);
     const { result } = await passing(cluster.write('n2', 'a', 'v'), 20);
     expect(result).toMatchObject({ outcome: 'won', decision: { ballot: { round: 1, member: 'n2' } } });
-    expect(sent('open')).toEqual([]);
+    expect(sent('fastAccept')).toEqual([]);
   });
 
-  test('opens registers again once it is back', async () => {
+  test('fast-proposes registers again once it is back', async () => {
     cluster.silence('n1');
     await cluster.clock.pass(2 * chargeSilentMs);
     cluster.unsilence('n1');
@@ -123,7 +123,7 @@ describe('of writes of one register at about the same moment', () => {
     await start(5);
     const first = cluster.write('n1', 'r', 'a');
     await cluster.clock.pass(1);
-    // Its opening has arrived by now, and no answer reaches it.
+    // Its fast accept has arrived by now, and no answer reaches it.
     cluster.silence('n1');
     await cluster.clock.pass(10);
     const second = await passing(cluster.write('n2', 'r', 'b'), 100);
@@ -140,7 +140,7 @@ describe('of writes of one register at about the same moment', () => {
       ['won', 'a'],
       ['lost', 'a'],
     ]);
-    expect(sent('open')).toEqual(['n1>n2', 'n1>n3']);
+    expect(sent('fastAccept')).toEqual(['n1>n2', 'n1>n3']);
   });
 });
 

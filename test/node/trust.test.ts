@@ -4,18 +4,23 @@ import type { Credentials } from '../../src/protocol/membership.ts';
 import type { Reply, Request } from '../../src/protocol/messages.ts';
 import { processOf } from '../support/member/process.ts';
 import { ballotOf, proposal } from '../support/paxos.ts';
-import { openingOf, world } from './roles/messenger-world.ts';
+import { fastAcceptOf, world } from './roles/messenger-world.ts';
 
 const PREPARE: Request = { type: 'prepare', name: 'r', ballot: ballotOf(1, 'n1', 3) };
-const OPENING = openingOf('r');
+const FAST_ACCEPT = fastAcceptOf('r');
 const DECISION = { ballot: ballotOf(1, 'n1', 3), proposal: proposal('v') };
 
 /** Messages of n1 that a member acts on, each from whoever is given. */
 const MESSAGES: Record<string, (sender: Credentials) => PeerMessage> = {
   requests: (sender) => ({ type: 'requests', sender, requests: [PREPARE] }),
   decides: (sender) => ({ type: 'requests', sender, requests: [{ type: 'decide', name: 'r', decision: DECISION }] }),
-  open: (sender) => ({ type: 'open', sender, opening: OPENING, awaited: [] }),
-  news: (sender) => ({ type: 'open', sender, opening: { ...OPENING, writes: [], chosen: [1] }, awaited: [] }),
+  open: (sender) => ({ type: 'fastAccept', sender, fastAccept: FAST_ACCEPT, awaited: [] }),
+  news: (sender) => ({
+    type: 'fastAccept',
+    sender,
+    fastAccept: { ...FAST_ACCEPT, writes: [], chosen: [1] },
+    awaited: [],
+  }),
   probe: (sender) => ({ type: 'probe', sender }),
   charge: (sender) => ({ type: 'charge', sender, hasWriter: true }),
 };
@@ -44,11 +49,11 @@ describe('nothing is done on the word of a process that is not listened to', () 
     expect(jobs.length + charges.length + learned.length).toBeGreaterThan(0);
   });
 
-  /** One that has taken an opening of n1 that is not known to be chosen. */
+  /** One that has taken a fast accept of n1 that is not known to be chosen. */
   function acquainted() {
     const made = world();
-    made.receive(messageOf('open', processOf('n1')));
-    made.jobs.shift()?.respond([{ type: 'accepted', name: 'r', ballot: OPENING.ballot }]);
+    made.receive(messageOf('fastAccept', processOf('n1')));
+    made.jobs.shift()?.respond([{ type: 'accepted', name: 'r', ballot: FAST_ACCEPT.ballot }]);
     made.answers.length = 0;
     return made;
   }
@@ -58,7 +63,7 @@ describe.each([
   ['is not let in yet', { isAdmitted: false, enrolled: true }],
   ['has a store that may not vote', { isAdmitted: true, enrolled: false }],
 ])('a member that %s', (_, may) => {
-  test.each(['requests', 'decides', 'open', 'news'])('hands no %s to its acceptor, and answers none', (type) => {
+  test.each(['requests', 'decides', 'fastAccept', 'news'])('hands no %s to its acceptor, and answers none', (type) => {
     const { receive, jobs, answers, learned } = world(may);
     receive(messageOf(type, processOf('n1')));
     expect([jobs, answers, learned]).toEqual([[], [], []]);
@@ -78,19 +83,19 @@ describe('an answer counts only from a process that is listened to', () => {
     expect(heard).toEqual(['n1']);
   });
 
-  test.each(Object.keys(STRANGERS))('what became of an opening, not from %s', (who) => {
+  test.each(Object.keys(STRANGERS))('what became of a fast accept, not from %s', (who) => {
     const { messenger, asked } = world();
     const heard: string[] = [];
-    const opened = { number: 1, refusals: [] };
-    messenger.askOpening(
-      OPENING,
+    const fastAccepted = { number: 1, refusals: [] };
+    messenger.askFastAccept(
+      FAST_ACCEPT,
       [],
       (from) => heard.push(from),
       () => undefined,
     );
-    asked[0]?.answer({ type: 'opened', sender: STRANGERS[who] as Credentials, opened });
+    asked[0]?.answer({ type: 'fastAccepted', sender: STRANGERS[who] as Credentials, fastAccepted });
     expect(heard).toEqual([]);
-    asked[0]?.answer({ type: 'opened', sender: processOf('n1'), opened });
+    asked[0]?.answer({ type: 'fastAccepted', sender: processOf('n1'), fastAccepted });
     expect(heard).toEqual(['n1']);
   });
 
@@ -99,11 +104,11 @@ describe('an answer counts only from a process that is listened to', () => {
     const heard: unknown[] = [];
     const note = (...what: unknown[]) => heard.push(what);
     messenger.ask([{ type: 'query', name: 'r' }], note);
-    messenger.askOpening(OPENING, [], note, () => undefined);
-    const [question, opening] = asked;
+    messenger.askFastAccept(FAST_ACCEPT, [], note, () => undefined);
+    const [question, fastAccept] = asked;
     for (const { answer } of asked) answer({ type: 'refusal', sender: processOf('n1'), refusal: 'old-copy' });
-    question?.answer({ type: 'opened', sender: processOf('n3'), opened: { number: 1, refusals: [] } });
-    opening?.answer({ type: 'replies', sender: processOf('n3'), replies });
+    question?.answer({ type: 'fastAccepted', sender: processOf('n3'), fastAccepted: { number: 1, refusals: [] } });
+    fastAccept?.answer({ type: 'replies', sender: processOf('n3'), replies });
     expect(heard).toEqual([]);
   });
 });

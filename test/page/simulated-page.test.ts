@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { hashOf } from '../../page/simulated/hash.ts';
 import { runScenario } from '../../page/simulated/run.ts';
 import { buildPage } from '../../scripts/build-page.ts';
-import { quorumOf } from '../faults/simulation/controls/mistakes.ts';
+import { quorumOf } from '../faults/simulation/controls/seeded-bugs.ts';
 import { writeFailure } from '../faults/simulation/failure-recording.ts';
 import { drawOptions } from '../faults/simulation/options.ts';
 import { simulate } from '../faults/simulation/simulate.ts';

@@ -20,7 +20,7 @@ const HOME = 0;
 /** A member's name, as proposer and as voter. */
 const memberAt = (index: number): string => `p${index}`;
 
-const isOpening = (asker: string): boolean => asker.startsWith('opening');
+const isFastPath = (asker: string): boolean => asker.startsWith('opening');
 
 interface Proposer {
   incarnation: number;
@@ -32,7 +32,7 @@ interface Proposer {
 /** One thing that happens; numbers are taken modulo what there is. */
 export type Happening =
   | { readonly type: 'deliver' | 'duplicate' | 'lose'; readonly index: number }
-  | { readonly type: 'open' | 'crash home'; readonly index: number }
+  | { readonly type: 'fastAccept' | 'crash home'; readonly index: number }
   | { readonly type: 'propose' | 'crash proposer' | 'crash acceptor' | 'ask' | 'conclude'; readonly index: number };
 
 /**
@@ -55,7 +55,7 @@ export class Cluster {
   }
 
   happen({ type, index }: Happening): void {
-    if (type === 'open') this.#open();
+    if (type === 'fastAccept') this.#open();
     else if (type === 'crash home') this.#crashProposer(HOME);
     else if (type === 'propose') this.#propose(index % this.#proposers.length);
     else if (type === 'crash proposer') this.#crashProposer(index % this.#proposers.length);
@@ -78,10 +78,10 @@ export class Cluster {
   }
 
   #open(): void {
-    const opening = this.#home.open(this.#acceptors[HOME] ?? UNTOUCHED);
-    if (opening === null) return;
-    for (const { proposal } of opening.writes) this.history.proposed(proposal);
-    for (const accept of acceptsOf(opening)) this.#broadcast(this.#home.inbox, accept);
+    const fastAccept = this.#home.open(this.#acceptors[HOME] ?? UNTOUCHED);
+    if (fastAccept === null) return;
+    for (const { proposal } of fastAccept.writes) this.history.proposed(proposal);
+    for (const accept of acceptsOf(fastAccept)) this.#broadcast(this.#home.inbox, accept);
   }
 
   #propose(index: number): void {
@@ -146,8 +146,8 @@ export class Cluster {
   }
 
   #answer(acceptor: number, asker: string, request: Request): void {
-    // The home hands its openings over to its own acceptor in memory: what a life has not handed over dies with it.
-    if (acceptor === HOME && isOpening(asker) && asker !== this.#home.inbox) return;
+    // The home hands its fast accepts over to its own acceptor in memory: what a life has not handed over dies with it.
+    if (acceptor === HOME && isFastPath(asker) && asker !== this.#home.inbox) return;
     const { state, reply } = onRequest(this.#acceptors[acceptor] ?? UNTOUCHED, request);
     this.#acceptors[acceptor] = state;
     if (reply === null) return;
@@ -163,7 +163,7 @@ export class Cluster {
       this.#inquiries.set(asker, onAnswer(inquiry, memberAt(acceptor), reply));
       return;
     }
-    if (isOpening(asker)) {
+    if (isFastPath(asker)) {
       const chosen = this.#home.hear(asker, memberAt(acceptor), reply);
       if (chosen !== null) this.#concluded(memberAt(HOME), chosen.decision);
       return;

@@ -2,8 +2,6 @@ import { expect, test } from 'vitest';
 import {
   adopted,
   bestSeals,
-  carriedOver,
-  carryoverParts,
   commitsBehind,
   followedOf,
   hasContinuing,
@@ -16,6 +14,8 @@ import {
   peersIn,
   replicasAfter,
   type Seal,
+  transferParts,
+  transferred,
   UNKNOWN_STORE,
 } from '../../src/protocol/epochs.ts';
 import { accepted, NAME, state } from '../support/paxos.ts';
@@ -75,16 +75,16 @@ test('if no set of seals is enough, all of them are returned for the caller to r
 
 test('the proposal of the highest ballot is carried over, wherever it comes', () => {
   const held = [state('2/n1/1', accepted('2/n1/1', 'w')), state('1/n1/1', VOTE), state('3/n1/1')];
-  expect(carriedOver(held)).toEqual(accepted('2/n1/1', 'w'));
+  expect(transferred(held)).toEqual(accepted('2/n1/1', 'w'));
 });
 
-test('a part of a carryover has room for the names, operation ids and values, and 128 bytes around each', () => {
-  const carryover = [
+test('a part of a state transfer has room for the names, operation ids and values, and 128 bytes around each', () => {
+  const transferredState = [
     { name: 'ab', accepted: accepted('1/n1/1', 'op', 'value') },
     { name: 'c', accepted: null },
   ];
-  expect(carryoverParts(carryover, 266)).toEqual([carryover]);
-  expect(carryoverParts(carryover, 265)).toHaveLength(2);
+  expect(transferParts(transferredState, 266)).toEqual([transferredState]);
+  expect(transferParts(transferredState, 265)).toHaveLength(2);
 });
 
 test('a sealed acceptor adopts the mark of a decision, also on the vote that it has already', () => {
@@ -96,7 +96,7 @@ test('a sealed acceptor adopts the mark of a decision, also on the vote that it 
 
 test('a new member holds the journals of the other seals that count, and no others', () => {
   const journals = replicasOf('abc').map((replica) => ({ ...replica, commit: 5 }));
-  const choice = { number: 1, replicas: journals, seals: ['a', 'b'], carryover: [], journals };
+  const choice = { number: 1, replicas: journals, seals: ['a', 'b'], transferredState: [], journals };
   expect(heldJournals(choice, 'a')).toEqual([journals[1]]);
 });
 

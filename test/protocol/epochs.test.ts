@@ -2,15 +2,15 @@ import { describe, expect, it, test } from 'vitest';
 import { NO_BALLOT } from '../../src/protocol/ballot.ts';
 import {
   adopted,
-  carriedOver,
-  carryoverParts,
   hasEnded,
   isOver,
   mayEnter,
-  mustCarryOver,
+  mustTransfer,
   onSealedRequest,
   peersIn,
   replicasAfter,
+  transferParts,
+  transferred,
 } from '../../src/protocol/epochs.ts';
 import { registerOfEpoch, UNTOUCHED } from '../../src/protocol/register.ts';
 import { accept, accepted, ballot, decide, prepare, QUERY, state } from '../support/paxos.ts';
@@ -47,37 +47,37 @@ test('an epoch has ended once a majority of the stores that it names is sealed',
   expect(hasEnded(EPOCH, ['of-n1', 'of-n3'])).toBe(true);
 });
 
-describe('the carryover of an epoch', () => {
+describe('the transferred state of an epoch', () => {
   const low = { accepted: accepted('1/n1/1', 'alice'), decided: false };
   const high = { accepted: accepted('2/n2/1', 'bob'), decided: false };
   const known = { accepted: accepted('0/n1/1', 'carol'), decided: true };
 
   it('has the registers whose decision not every sealed store knows, and no others', () => {
-    expect(mustCarryOver([undefined, undefined])).toBe(false);
-    expect(mustCarryOver([state('3/n1/1'), undefined])).toBe(false);
-    expect(mustCarryOver([known, known])).toBe(false);
-    expect(mustCarryOver([known, undefined])).toBe(true);
-    expect(mustCarryOver([undefined, low])).toBe(true);
-    expect(mustCarryOver([known, low])).toBe(true);
+    expect(mustTransfer([undefined, undefined])).toBe(false);
+    expect(mustTransfer([state('3/n1/1'), undefined])).toBe(false);
+    expect(mustTransfer([known, known])).toBe(false);
+    expect(mustTransfer([known, undefined])).toBe(true);
+    expect(mustTransfer([undefined, low])).toBe(true);
+    expect(mustTransfer([known, low])).toBe(true);
   });
 
   it('is cut into parts that fit, none without a register, and all of it is in one of them', () => {
-    const carryover = ['a', 'b', 'c', 'd'].map((name, at) => ({
+    const transferredState = ['a', 'b', 'c', 'd'].map((name, at) => ({
       name,
       accepted: accepted('1/n1/1', 'x'.repeat(at === 2 ? 5_000 : 100)),
     }));
     const names = (bytesMax: number) =>
-      carryoverParts(carryover, bytesMax).map((part) => part.map(({ name }) => name).join(''));
+      transferParts(transferredState, bytesMax).map((part) => part.map(({ name }) => name).join(''));
     expect(names(20_000)).toEqual(['abcd']);
     expect(names(1_000)).toEqual(['ab', 'c', 'd']);
     expect(names(1)).toEqual(['a', 'b', 'c', 'd']);
-    expect(carryoverParts([], 1_000)).toEqual([]);
+    expect(transferParts([], 1_000)).toEqual([]);
   });
 
   it('decides a register with the decision that one knows, or else with what was accepted at the highest ballot', () => {
-    expect(carriedOver([high, known, low])).toBe(known.accepted);
-    expect(carriedOver([low, undefined, high])).toBe(high.accepted);
-    expect(carriedOver([undefined, state('3/n1/1')])).toBeNull();
+    expect(transferred([high, known, low])).toBe(known.accepted);
+    expect(transferred([low, undefined, high])).toBe(high.accepted);
+    expect(transferred([undefined, state('3/n1/1')])).toBeNull();
   });
 });
 

@@ -9,7 +9,7 @@ import {
   onReserve,
   rejectionByFloor,
 } from '../../src/protocol/floor.ts';
-import { HeldOpenings, seriesOf } from '../../src/protocol/learner.ts';
+import { HeldFastAccepts, seriesOf } from '../../src/protocol/learner.ts';
 import { UNTOUCHED } from '../../src/protocol/register.ts';
 import { ballot, proposal } from '../support/paxos.ts';
 
@@ -76,7 +76,7 @@ describe('a member that raises the floor', () => {
     expect(isOutbid(ballot(own), floor === '0' ? NO_BALLOT : ballot(floor))).toBe(expected);
   });
 
-  it('is the only process whose openings at it count', () => {
+  it('is the only process whose fast accepts at it count', () => {
     const senders = [FLOOR, { member: 'n2', incarnation: 2 }, { member: 'n3', incarnation: 1 }];
     expect(senders.map((sender) => isAtOwnFloor({ ballot: FLOOR }, sender))).toEqual([true, false, false]);
     expect(isAtOwnFloor({ ballot: ballot('0/n2/1') }, FLOOR)).toBe(false);
@@ -91,8 +91,8 @@ describe('a member that raises the floor', () => {
   });
 });
 
-it('openings at a floor are never taken for those of the home with the same numbers', () => {
-  const held = new HeldOpenings();
+it('fast accepts at a floor are never taken for those of the home with the same numbers', () => {
+  const held = new HeldFastAccepts();
   const home = ballot('0/n1/1');
   held.add(home, 1);
   expect(held.has(seriesOf(ballot('1/n2/1')), 1, 1)).toBe(false);

@@ -14,7 +14,7 @@ export class History {
   readonly #proposed = new Set<string>();
   readonly #voters = new Map<string, Set<number>>();
   #chosen: string | undefined;
-  #chosenByOpening = false;
+  #chosenByFastAccept = false;
   readonly #chosenBeforeReader = new Map<string, string | undefined>();
 
   constructor(acceptors: number, memberAt: (acceptor: number) => string) {
@@ -28,8 +28,8 @@ export class History {
   }
 
   /** Whether it was chosen in round 0. */
-  get chosenByOpening(): boolean {
-    return this.#chosenByOpening;
+  get chosenByFastAccept(): boolean {
+    return this.#chosenByFastAccept;
   }
 
   proposed(proposal: Proposal): void {
@@ -41,9 +41,9 @@ export class History {
     const voters = this.#voters.get(vote) ?? new Set();
     this.#voters.set(vote, voters.add(acceptor));
     if (2 * voters.size <= this.#acceptors) return;
-    const isOpening = ballot.round < FIRST_ROUND;
-    if (isOpening && ![...voters].some((voter) => this.#memberAt(voter) === ballot.member)) return;
-    if (isOpening) this.#chosenByOpening = true;
+    const isFastPath = ballot.round < FIRST_ROUND;
+    if (isFastPath && ![...voters].some((voter) => this.#memberAt(voter) === ballot.member)) return;
+    if (isFastPath) this.#chosenByFastAccept = true;
     expect(proposal.opId, 'agreement: one proposal is chosen').toBe(this.#chosen ?? proposal.opId);
     expect(this.#proposed, 'validity: only what was proposed is chosen').toContain(proposal.opId);
     this.#chosen = proposal.opId;

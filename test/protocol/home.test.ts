@@ -69,7 +69,7 @@ describe('the order in which members take charge', () => {
     expect(list).toEqual(['n3', 'n1', 'n2']);
   });
 
-  // A cluster that has opened registers must find the same home for ever: two of them could both open one name.
+  // A cluster that has fast-proposed registers must find the same home for ever: two of them could both fast-propose one name.
   it.each(GOLDEN)('of %j is %j', (list, inOrder) => {
     expect(succession(list)).toEqual(inOrder);
   });

@@ -7,7 +7,7 @@ import {
   type Credentials,
   enrolmentQuorum,
   foreignTo,
-  type Hello,
+  type Heartbeat,
   introduce,
   type KnownCluster,
   type KnownStore,
@@ -19,7 +19,11 @@ import { majority } from '../../src/protocol/quorum.ts';
 const OWN: Membership = { cluster: 'quarry', members: ['n1', 'n2', 'n3'] };
 const KNOWN: PeerRecord = { storeId: 'disk-a', incarnation: 4, session: 'session-4', commits: 100, enrolled: true };
 
-function hello(changed: Partial<Credentials> = {}, members: readonly string[] = OWN.members, enrolled = true): Hello {
+function heartbeat(
+  changed: Partial<Credentials> = {},
+  members: readonly string[] = OWN.members,
+  enrolled = true,
+): Heartbeat {
   const credentials: Credentials = {
     cluster: 'quarry',
     member: 'n2',
@@ -37,23 +41,23 @@ const refused = (refusal: string) => ({ admitted: false, refusal });
 
 describe('who is listened to', () => {
   it('a member that was never met is, and is remembered as it is', () => {
-    expect(admit(OWN, undefined, hello())).toEqual(admitted(KNOWN));
+    expect(admit(OWN, undefined, heartbeat())).toEqual(admitted(KNOWN));
   });
 
   it('the order in which the members are listed does not matter', () => {
-    expect(admit(OWN, undefined, hello({}, ['n3', 'n1', 'n2']))).toEqual(admitted(KNOWN));
+    expect(admit(OWN, undefined, heartbeat({}, ['n3', 'n1', 'n2']))).toEqual(admitted(KNOWN));
   });
 
   it('the same session, further on, is remembered with its new count', () => {
-    expect(admit(OWN, KNOWN, hello({ commits: 130 }))).toEqual(admitted({ ...KNOWN, commits: 130 }));
+    expect(admit(OWN, KNOWN, heartbeat({ commits: 130 }))).toEqual(admitted({ ...KNOWN, commits: 130 }));
   });
 
   it('heartbeats of one session may come out of order: the highest count is kept', () => {
-    expect(admit(OWN, KNOWN, hello({ commits: 70 }))).toEqual(admitted(KNOWN));
+    expect(admit(OWN, KNOWN, heartbeat({ commits: 70 }))).toEqual(admitted(KNOWN));
   });
 
   it('a restart of the same store is: a new session with a higher incarnation', () => {
-    const restarted = hello({ incarnation: 5, session: 'session-5', commits: 104 });
+    const restarted = heartbeat({ incarnation: 5, session: 'session-5', commits: 104 });
     expect(admit(OWN, KNOWN, restarted)).toEqual(
       admitted({ ...KNOWN, incarnation: 5, session: 'session-5', commits: 104 }),
     );
@@ -61,27 +65,27 @@ describe('who is listened to', () => {
 
   it('the enrolled store of a member, in place of one that was met before and is not', () => {
     const impostor: PeerRecord = { storeId: 'disk-b', incarnation: 1, session: 'b', commits: 0, enrolled: false };
-    expect(admit(OWN, impostor, hello())).toEqual(admitted(KNOWN));
+    expect(admit(OWN, impostor, heartbeat())).toEqual(admitted(KNOWN));
   });
 
   it('one session may be enrolled after it was first met, and is not taken for less again', () => {
     const before = { ...KNOWN, enrolled: false };
-    expect(admit(OWN, before, hello())).toEqual(admitted(KNOWN));
-    expect(admit(OWN, KNOWN, hello({}, OWN.members, false))).toEqual(admitted(KNOWN));
+    expect(admit(OWN, before, heartbeat())).toEqual(admitted(KNOWN));
+    expect(admit(OWN, KNOWN, heartbeat({}, OWN.members, false))).toEqual(admitted(KNOWN));
   });
 
   it('the same session is taken up again after a restart of our own, even with what it said before we noted more', () => {
-    expect(admit(OWN, KNOWN, hello({ commits: 99 }))).toEqual(admitted(KNOWN));
+    expect(admit(OWN, KNOWN, heartbeat({ commits: 99 }))).toEqual(admitted(KNOWN));
   });
 });
 
 describe('who is not listened to', () => {
   it('one of another cluster', () => {
-    expect(admit(OWN, undefined, hello({ cluster: 'other' }))).toEqual(refused('other-cluster'));
+    expect(admit(OWN, undefined, heartbeat({ cluster: 'other' }))).toEqual(refused('other-cluster'));
   });
 
   it('one that is not a member', () => {
-    expect(admit(OWN, undefined, hello({ member: 'n4' }))).toEqual(refused('not-a-member'));
+    expect(admit(OWN, undefined, heartbeat({ member: 'n4' }))).toEqual(refused('not-a-member'));
   });
 
   it('one that counts other members: its majorities need not meet ours', () => {
@@ -91,7 +95,7 @@ describe('who is not listened to', () => {
       ['n1', 'n2', 'n4'],
       ['n2', 'n2', 'n2'],
     ]) {
-      expect(admit(OWN, undefined, hello({}, members)), members.join()).toEqual(refused('other-members'));
+      expect(admit(OWN, undefined, heartbeat({}, members)), members.join()).toEqual(refused('other-members'));
     }
   });
 
@@ -100,42 +104,42 @@ describe('who is not listened to', () => {
       { incarnation: 1, commits: 0 },
       { incarnation: 9, commits: 900 },
     ]) {
-      const lost = hello({ storeId: 'disk-b', session: 'session-b', ...changed });
+      const lost = heartbeat({ storeId: 'disk-b', session: 'session-b', ...changed });
       expect(admit(OWN, KNOWN, lost)).toEqual(refused('lost-disk'));
     }
   });
 
   it('an old copy, told by an incarnation that was there before', () => {
-    const old = hello({ incarnation: 3, session: 'session-3', commits: 500 });
+    const old = heartbeat({ incarnation: 3, session: 'session-3', commits: 500 });
     expect(admit(OWN, KNOWN, old)).toEqual(refused('old-copy'));
   });
 
   it('an old copy, told by commits that it has lost, even when it has been started often enough', () => {
-    const old = hello({ incarnation: 7, session: 'session-7', commits: 99 });
+    const old = heartbeat({ incarnation: 7, session: 'session-7', commits: 99 });
     expect(admit(OWN, KNOWN, old)).toEqual(refused('old-copy'));
   });
 
   it('an old copy, told by that it was not enrolled yet', () => {
-    const old = hello({ incarnation: 5, session: 'session-5' }, OWN.members, false);
+    const old = heartbeat({ incarnation: 5, session: 'session-5' }, OWN.members, false);
     expect(admit(OWN, KNOWN, old)).toEqual(refused('old-copy'));
   });
 
   it('a store that is not enrolled, where another is known, enrolled or not', () => {
-    const lost = hello({ storeId: 'disk-b', incarnation: 1, session: 'session-b', commits: 0 }, OWN.members, false);
+    const lost = heartbeat({ storeId: 'disk-b', incarnation: 1, session: 'session-b', commits: 0 }, OWN.members, false);
     for (const enrolled of [true, false]) {
       expect(admit(OWN, { ...KNOWN, enrolled }, lost)).toEqual(refused('lost-disk'));
     }
   });
 
   it('a second process of the same incarnation', () => {
-    const twin = hello({ session: 'session-4-twin', commits: 120 });
+    const twin = heartbeat({ session: 'session-4-twin', commits: 120 });
     expect(admit(OWN, KNOWN, twin)).toEqual(refused('second-process'));
   });
 
   it('a disk whose old copy ran in its place, until it has been started once more often than the copy', () => {
     const disk = { session: 'session-of-the-disk', commits: 120 };
-    expect(admit(OWN, KNOWN, hello(disk))).toEqual(refused('second-process'));
-    expect(admit(OWN, KNOWN, hello({ ...disk, incarnation: 5 }))).toMatchObject({ admitted: true });
+    expect(admit(OWN, KNOWN, heartbeat(disk))).toEqual(refused('second-process'));
+    expect(admit(OWN, KNOWN, heartbeat({ ...disk, incarnation: 5 }))).toMatchObject({ admitted: true });
   });
 });
 
@@ -147,7 +151,7 @@ describe('a member that a peer introduces', () => {
     expect(introduced).toMatchObject({ storeId: 'disk-a', enrolled: true });
     expect(introduce(undefined, store('disk-a', false))).toBeUndefined();
     for (const enrolled of [true, false]) {
-      const other = hello({ storeId: 'disk-b' }, OWN.members, enrolled);
+      const other = heartbeat({ storeId: 'disk-b' }, OWN.members, enrolled);
       expect(admit(OWN, introduced, other)).toEqual(refused('lost-disk'));
     }
   });
@@ -161,8 +165,8 @@ describe('a member that a peer introduces', () => {
   });
 
   it('is let in as one that was never met, but for an old copy from before it was enrolled', () => {
-    expect(admit(OWN, introduced, hello())).toEqual(admitted(KNOWN));
-    expect(admit(OWN, introduced, hello({}, OWN.members, false))).toEqual(refused('old-copy'));
+    expect(admit(OWN, introduced, heartbeat())).toEqual(admitted(KNOWN));
+    expect(admit(OWN, introduced, heartbeat({}, OWN.members, false))).toEqual(refused('old-copy'));
   });
 
   it('takes the place of a store that is not enrolled, and of no other', () => {
@@ -176,23 +180,23 @@ describe('a member that a peer introduces', () => {
   });
 });
 
-describe('over any history of hellos', () => {
-  const anyHello = fc
+describe('over any history of heartbeats', () => {
+  const anyHeartbeat = fc
     .record({
       storeId: fc.constantFrom('disk-a', 'disk-b'),
       incarnation: fc.integer({ min: 1, max: 4 }),
       session: fc.constantFrom('s1', 's2', 's3'),
       commits: fc.nat({ max: 5 }),
     })
-    .map((changed) => hello(changed));
+    .map((changed) => heartbeat(changed));
 
   /** Hears each in turn, remembering what `admit` says to remember. */
   function hear(
-    hellos: readonly Hello[],
-    property: (heard: Hello, before: PeerRecord, after: PeerRecord) => void,
+    heartbeats: readonly Heartbeat[],
+    property: (heard: Heartbeat, before: PeerRecord, after: PeerRecord) => void,
   ): void {
     let record: PeerRecord | undefined;
-    for (const heard of hellos) {
+    for (const heard of heartbeats) {
       const admission = admit(OWN, record, heard);
       if (!admission.admitted) continue;
       if (record !== undefined) property(heard, record, admission.record);
@@ -202,8 +206,8 @@ describe('over any history of hellos', () => {
 
   it('the remembered store never changes, and its incarnation and commits never fall', () => {
     fc.assert(
-      fc.property(fc.array(anyHello, { maxLength: 12 }), (hellos) => {
-        hear(hellos, (_, before, after) => {
+      fc.property(fc.array(anyHeartbeat, { maxLength: 12 }), (heartbeats) => {
+        hear(heartbeats, (_, before, after) => {
           expect(after.storeId).toBe(before.storeId);
           expect(after.incarnation).toBeGreaterThanOrEqual(before.incarnation);
           expect(after.commits).toBeGreaterThanOrEqual(before.commits);
@@ -214,9 +218,9 @@ describe('over any history of hellos', () => {
 
   it('of one incarnation one session is heard', () => {
     fc.assert(
-      fc.property(fc.array(anyHello, { maxLength: 12 }), (hellos) => {
+      fc.property(fc.array(anyHeartbeat, { maxLength: 12 }), (heartbeats) => {
         let session: string | undefined;
-        hear(hellos, (heard, before, after) => {
+        hear(heartbeats, (heard, before, after) => {
           if (session !== undefined && before.incarnation === after.incarnation) {
             expect(heard.credentials.session).toBe(session);
           }
@@ -265,18 +269,18 @@ describe('a process of another cluster', () => {
     own: known('n1', 'disk-1', enrolled),
     peers,
   });
-  const remembering = (...remembers: KnownStore[]): Hello => ({ ...hello(), remembers });
+  const remembering = (...remembers: KnownStore[]): Heartbeat => ({ ...heartbeat(), remembers });
 
   it('is told by the name of its cluster, and by its list of members', () => {
-    expect(foreignTo(n1(), hello({ cluster: 'other' }))).toBe('other-cluster');
-    expect(foreignTo(n1(), hello({ member: 'b1' }, ['b1']))).toBe('other-members');
-    expect(foreignTo(n1(), hello({}, ['n1', 'n2', 'n3', 'n4']))).toBe('other-members');
+    expect(foreignTo(n1(), heartbeat({ cluster: 'other' }))).toBe('other-cluster');
+    expect(foreignTo(n1(), heartbeat({ member: 'b1' }, ['b1']))).toBe('other-members');
+    expect(foreignTo(n1(), heartbeat({}, ['n1', 'n2', 'n3', 'n4']))).toBe('other-members');
   });
 
   it('is told by its store, where another store of that member is known and both are enrolled', () => {
-    expect(foreignTo(n1(), hello({ storeId: 'disk-b' }))).toBe('other-stores');
-    expect(foreignTo(n1(), hello({ storeId: 'disk-b' }, OWN.members, false))).toBeUndefined();
-    expect(foreignTo(n1(true, [known('n2', 'disk-b', false)]), hello())).toBeUndefined();
+    expect(foreignTo(n1(), heartbeat({ storeId: 'disk-b' }))).toBe('other-stores');
+    expect(foreignTo(n1(), heartbeat({ storeId: 'disk-b' }, OWN.members, false))).toBeUndefined();
+    expect(foreignTo(n1(true, [known('n2', 'disk-b', false)]), heartbeat())).toBeUndefined();
   });
 
   it('is told by what it remembers of this member, by one that has never met the genuine sender', () => {
@@ -287,7 +291,7 @@ describe('a process of another cluster', () => {
   it('is told by an enrolled store that it remembers this member by, also where the sender was met or is not enrolled', () => {
     const remembers = [known('n1', 'disk-x')];
     expect(foreignTo(n1(), remembering(...remembers))).toBe('other-stores');
-    const newcomer = { ...hello({}, OWN.members, false), remembers };
+    const newcomer = { ...heartbeat({}, OWN.members, false), remembers };
     for (const enrolled of [true, false]) expect(foreignTo(n1(enrolled, []), newcomer)).toBe('other-stores');
   });
 
@@ -305,7 +309,7 @@ describe('a process of another cluster', () => {
     // Also where it has met that one before: a new store that a peer does not know has no claim to that peer.
     const met = [known('n2', 'disk-a')];
     expect(foreignTo(n1(false, met), remembering(known('n1', 'disk-x', false)))).toBe('other-stores');
-    const newcomer = { ...hello({}, OWN.members, false), remembers: [known('n1', 'disk-x', false)] };
+    const newcomer = { ...heartbeat({}, OWN.members, false), remembers: [known('n1', 'disk-x', false)] };
     expect(foreignTo(n1(false, []), newcomer)).toBeUndefined();
   });
 
@@ -322,13 +326,13 @@ describe('a process of another cluster', () => {
   });
 
   it('is, under its own id, one with another enrolled store', () => {
-    expect(foreignTo(n1(), hello({ member: 'n1', storeId: 'disk-x' }))).toBe('other-stores');
-    expect(foreignTo(n1(), hello({ member: 'n1', storeId: 'disk-1' }))).toBeUndefined();
+    expect(foreignTo(n1(), heartbeat({ member: 'n1', storeId: 'disk-x' }))).toBe('other-stores');
+    expect(foreignTo(n1(), heartbeat({ member: 'n1', storeId: 'disk-1' }))).toBeUndefined();
   });
 });
 
 describe('a refusal', () => {
-  const genuine = hello().credentials;
+  const genuine = heartbeat().credentials;
   const stranger = { ...genuine, storeId: 'disk-x' };
   const REFUSALS = [
     'not-a-member',

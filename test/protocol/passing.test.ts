@@ -1,27 +1,27 @@
 import { describe, expect, test } from 'vitest';
-import { OpeningLearner } from '../../src/protocol/learner.ts';
-import type { Opened, Opening } from '../../src/protocol/messages.ts';
+import { FastAcceptLearner } from '../../src/protocol/learner.ts';
+import type { FastAccept, FastAccepted } from '../../src/protocol/messages.ts';
 import { awaitedFor, sharesVote, takesRegion } from '../../src/protocol/passing.ts';
 import { accepted, ballotOf, proposal } from '../support/paxos.ts';
 
 const HOME = ballotOf(0, 'n1', 1);
 const FLOOR = ballotOf(2, 'n1', 1);
 
-/** A learner that holds an opening of the registers a and b, and has accepted both. */
+/** A learner that holds a fast accept of the registers a and b, and has accepted both. */
 function learnerOf(ballot = HOME, members = 3) {
-  const opening: Opening = {
+  const fastAccept: FastAccept = {
     ballot,
     number: 4,
     writes: ['a', 'b'].map((name) => ({ name, proposal: proposal(name) })),
     chosen: [],
   };
-  const learner = new OpeningLearner();
-  learner.onOpening(opening);
+  const learner = new FastAcceptLearner();
+  learner.onFastAccept(fastAccept);
   learner.onSaved(
-    opening,
-    opening.writes.map(({ name }) => ({ type: 'accepted', name, ballot })),
+    fastAccept,
+    fastAccept.writes.map(({ name }) => ({ type: 'accepted', name, ballot })),
   );
-  const vote = (from: string, refusals: Opened['refusals'] = [], at = ballot, number = 4) => {
+  const vote = (from: string, refusals: FastAccepted['refusals'] = [], at = ballot, number = 4) => {
     const { decides, markDecided } = learner.onVote({ ballot: at }, from, { number, refusals }, members);
     return {
       decided: decides.map(({ type, name, decision }) => `${type} ${name} ${decision.proposal.opId}`),
@@ -47,7 +47,7 @@ describe('a learner that counts votes', () => {
     expect(['n3', 'n1', 'n1', 'n5'].map((from) => vote(from))).toEqual([NOTHING, NOTHING, NOTHING, BOTH]);
   });
 
-  test('counts write by write, and marks nothing of an opening that was chosen in part', () => {
+  test('counts write by write, and marks nothing of a fast accept that was chosen in part', () => {
     const vote = learnerOf();
     vote('n3');
     expect(vote('n1', [rejected('a')])).toEqual({ decided: ['decide b b'], markDecided: [] });
@@ -58,7 +58,7 @@ describe('a learner that counts votes', () => {
     expect(learnerOf()('n1', [refusal])).toEqual({ decided: ['decide a other'], markDecided: [] });
   });
 
-  test('ignores votes on another opening', () => {
+  test('ignores votes on another fast accept', () => {
     const vote = learnerOf();
     vote('n3');
     expect([vote('n1', [], ballotOf(0, 'n1', 2)), vote('n1', [], HOME, 5)]).toEqual([NOTHING, NOTHING]);
@@ -97,15 +97,15 @@ test.each([
   ],
   ['without a majority', 5, [['west', true]], false],
 ] as const)('whether a member takes the writes of its region %s', (_, members, others, takes) => {
-  const reports = others.map(([region, isLeader]) => ({ region, isLeader, isOpening: isLeader }));
+  const reports = others.map(([region, isLeader]) => ({ region, isLeader, isFastPath: isLeader }));
   expect(takesRegion('east', reports, members)).toBe(takes);
 });
 
-test('an opening with forwarders awaits all members', () => {
+test('a fast accept with forwarders awaits all members', () => {
   expect([awaitedFor(['n2'], []), awaitedFor(['n2'], ['n3'])]).toEqual([['n2'], []]);
 });
 
-test('only the opener shares its vote, unless a forwarder needs a third one', () => {
+test('only the fast proposer shares its vote, unless a forwarder needs a third one', () => {
   const shares = (member: string, members: number) => sharesVote(member, { ballot: HOME }, members);
   expect([shares('n1', 3), shares('n2', 3), shares('n2', 4)]).toEqual([true, false, true]);
 });

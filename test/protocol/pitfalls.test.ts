@@ -3,17 +3,17 @@ import { onRequest } from '../../src/protocol/acceptor.ts';
 import { compareBallots, sameBallot } from '../../src/protocol/ballot.ts';
 import { InvariantError } from '../../src/protocol/invariant.ts';
 import { admit } from '../../src/protocol/membership.ts';
-import type { Opened, Request } from '../../src/protocol/messages.ts';
+import type { FastAccepted, Request } from '../../src/protocol/messages.ts';
 import { acceptOf, onReply, startRound } from '../../src/protocol/proposer.ts';
 import { findingOf, onAnswer, startInquiry } from '../../src/protocol/reader.ts';
 import { type RegisterState, UNTOUCHED } from '../../src/protocol/register.ts';
 import {
   acceptsOf,
-  onOpened,
-  openedOf,
-  openingBallot,
+  fastAcceptBallot,
+  fastAcceptedOf,
+  onFastAccepted,
   outcomesOf,
-  startOpening,
+  startFastAccept,
 } from '../../src/protocol/round-zero.ts';
 import {
   accept,
@@ -127,14 +127,14 @@ describe('mistakes that others made', () => {
     expect(promisedToTheLastLife).toEqual(start('1/n1/2', 'b'));
   });
 
-  it('ballot reuse after restart (phxpaxos #145): what a home opens in a new incarnation is a ballot of its own', () => {
-    const opening = (incarnation: number, opId: string) => {
+  it('ballot reuse after restart (phxpaxos #145): what a home fast-proposes in a new incarnation is a ballot of its own', () => {
+    const fastAccept = (incarnation: number, opId: string) => {
       const writes = [{ name: NAME, proposal: proposal(opId) }];
-      return { ballot: openingBallot('n1', incarnation), number: 1, writes, chosen: [] };
+      return { ballot: fastAcceptBallot('n1', incarnation), number: 1, writes, chosen: [] };
     };
-    const [first] = acceptsOf(opening(1, 'a'));
-    const [again] = acceptsOf(opening(1, 'b'));
-    const [second] = acceptsOf(opening(2, 'b'));
+    const [first] = acceptsOf(fastAccept(1, 'a'));
+    const [again] = acceptsOf(fastAccept(1, 'b'));
+    const [second] = acceptsOf(fastAccept(2, 'b'));
     if (!first || !again || !second) throw new Error('an opening of one write asks for one accept');
     const held = stateAfter(UNTOUCHED, first);
     expect(onRequest(held, again).reply?.type).toBe('rejected');
@@ -142,18 +142,18 @@ describe('mistakes that others made', () => {
     expect(onRequest(stateAfter(held, second), first).reply?.type).toBe('rejected');
   });
 
-  it('amnesia: an opening that the home itself has lost was never chosen, whoever else still holds it', () => {
-    const opening = {
+  it('amnesia: a fast accept that the home itself has lost was never chosen, whoever else still holds it', () => {
+    const fastAccept = {
       ballot: ballot('0/n1/1'),
       number: 1,
       writes: [{ name: NAME, proposal: proposal('a') }],
       chosen: [],
     };
-    const held = stateAfter(UNTOUCHED, ...acceptsOf(opening));
-    const replies = acceptsOf(opening).map((request) => onRequestReply(held, request));
+    const held = stateAfter(UNTOUCHED, ...acceptsOf(fastAccept));
+    const replies = acceptsOf(fastAccept).map((request) => onRequestReply(held, request));
     const vote = ['n2', 'n3'].reduce(
-      (next, from) => onOpened(next, from, openedOf(opening, replies) as Opened),
-      startOpening(opening),
+      (next, from) => onFastAccepted(next, from, fastAcceptedOf(fastAccept, replies) as FastAccepted),
+      startFastAccept(fastAccept),
     );
     expect(outcomesOf(vote, 3)).toMatchObject([{ phase: 'beaten' }]);
     const inquiry = ['n2', 'n3'].reduce(

@@ -84,40 +84,43 @@ describe('Paxos Made Simple §2.3: what a majority of answers says', () => {
 });
 
 describe('what was accepted in round 0', () => {
-  const opened = accepted('0/n1/2', 'alice');
+  const fastAccepted = accepted('0/n1/2', 'alice');
 
   it('is a decision where the home is among the majority that holds it', () => {
     for (const other of ['n2', 'n3']) {
       expect(
         ask([
-          [other, heldReply(opened)],
-          ['n1', heldReply(opened)],
+          [other, heldReply(fastAccepted)],
+          ['n1', heldReply(fastAccepted)],
         ]),
-      ).toEqual({ type: 'decided', decision: opened });
+      ).toEqual({ type: 'decided', decision: fastAccepted });
     }
   });
 
   it('is divided where the majority that holds it is without the home: it may never have been chosen', () => {
     const answers: Answer[] = [
-      ['n2', heldReply(opened)],
-      ['n3', heldReply(opened)],
+      ['n2', heldReply(fastAccepted)],
+      ['n3', heldReply(fastAccepted)],
     ];
     expect(ask(answers)).toEqual({ type: 'divided' });
     expect(ask([...answers, ['n1', heldReply(null)]])).toEqual({ type: 'divided' });
     expect(ask([...answers, ['n1', heldReply(accepted('0/n1/3', 'bob'))]])).toEqual({ type: 'divided' });
-    expect(ask([...answers, ['n1', heldReply(opened)]])).toEqual({ type: 'decided', decision: opened });
+    expect(ask([...answers, ['n1', heldReply(fastAccepted)]])).toEqual({ type: 'decided', decision: fastAccepted });
   });
 
   it('is divided at any majority of five without the home, and decided at any with it', () => {
-    const answers = ['n2', 'n3', 'n4', 'n5'].map((from): Answer => [from, heldReply(opened)]);
+    const answers = ['n2', 'n3', 'n4', 'n5'].map((from): Answer => [from, heldReply(fastAccepted)]);
     expect(ask(answers, 5)).toEqual({ type: 'divided' });
-    expect(ask([...answers.slice(2), ['n1', heldReply(opened)]], 5)).toEqual({ type: 'decided', decision: opened });
+    expect(ask([...answers.slice(2), ['n1', heldReply(fastAccepted)]], 5)).toEqual({
+      type: 'decided',
+      decision: fastAccepted,
+    });
   });
 
   it('by two lives of the home is divided, though the proposal is the same', () => {
     expect(
       ask([
-        ['n1', heldReply(opened)],
+        ['n1', heldReply(fastAccepted)],
         ['n2', heldReply(accepted('0/n1/1', 'alice'))],
       ]),
     ).toEqual({ type: 'divided' });

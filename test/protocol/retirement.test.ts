@@ -36,7 +36,7 @@ describe('a retired name', () => {
     expect(findingOf(onAnswer(answered, 'n3', heldReply(null)), 3)).toEqual({ type: 'retired' });
   });
 
-  test('is closed to openings and carryovers', () => {
+  test('is closed to fast accepts and state transfers', () => {
     expect(['a', 'b'].map((name) => isClosed(tableOf({ kind: 'name', name: 'a' }), name))).toEqual([true, false]);
   });
 });

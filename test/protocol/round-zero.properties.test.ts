@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Opened, Opening } from '../../src/protocol/messages.ts';
-import { isOpeningSettled, onOpened, outcomesOf, startOpening } from '../../src/protocol/round-zero.ts';
+import type { FastAccept, FastAccepted } from '../../src/protocol/messages.ts';
+import { isFastAcceptSettled, onFastAccepted, outcomesOf, startFastAccept } from '../../src/protocol/round-zero.ts';
 import { ballot, proposal } from '../support/paxos.ts';
 
 const MEMBERS = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const NAMES = ['a', 'b', 'c'];
-const OPENING: Opening = {
+const FAST_ACCEPT: FastAccept = {
   ballot: ballot('0/n1/1'),
   number: 1,
   writes: NAMES.map((name) => ({ name, proposal: proposal(name) })),
@@ -21,18 +21,21 @@ const answers = fc
     list: list.map(([at, names]) => [MEMBERS[at % members] ?? '', names] as const),
   }));
 
-const opened = (names: readonly string[]): Opened => ({
+const fastAccepted = (names: readonly string[]): FastAccepted => ({
   number: 1,
-  refusals: names.map((name) => ({ type: 'rejected', name, ballot: OPENING.ballot, promised: ballot('1/n2/1') })),
+  refusals: names.map((name) => ({ type: 'rejected', name, ballot: FAST_ACCEPT.ballot, promised: ballot('1/n2/1') })),
 });
 
-describe('an opening against an oracle', () => {
+describe('a fast accept against an oracle', () => {
   it('a write is chosen exactly when those whose first answer took it are a majority with the home', () => {
     let chosen = 0;
     let beaten = 0;
     fc.assert(
       fc.property(answers, ({ members, list }) => {
-        const vote = list.reduce((next, [from, names]) => onOpened(next, from, opened(names)), startOpening(OPENING));
+        const vote = list.reduce(
+          (next, [from, names]) => onFastAccepted(next, from, fastAccepted(names)),
+          startFastAccept(FAST_ACCEPT),
+        );
         const first = new Map(list.toReversed());
         for (const [at, outcome] of outcomesOf(vote, members).entries()) {
           const takers = [...first].filter(([, names]) => !names.includes(NAMES[at] ?? '')).map(([from]) => from);
@@ -41,7 +44,7 @@ describe('an opening against an oracle', () => {
           if (isChosen) chosen += 1;
           else beaten += 1;
         }
-        expect(isOpeningSettled(vote, members)).toBe(2 * first.size > members && first.has('n1'));
+        expect(isFastAcceptSettled(vote, members)).toBe(2 * first.size > members && first.has('n1'));
       }),
       { numRuns: 1_000, seed: 11 },
     );
@@ -54,7 +57,10 @@ describe('an opening against an oracle', () => {
         const once = [...new Map(list)];
         const count = (order: typeof once) =>
           outcomesOf(
-            order.reduce((next, [from, names]) => onOpened(next, from, opened(names)), startOpening(OPENING)),
+            order.reduce(
+              (next, [from, names]) => onFastAccepted(next, from, fastAccepted(names)),
+              startFastAccept(FAST_ACCEPT),
+            ),
             members,
           );
         expect(count(once.toReversed())).toEqual(count(once));
@@ -65,10 +71,10 @@ describe('an opening against an oracle', () => {
   it('what was chosen stays so, whoever answers later', () => {
     fc.assert(
       fc.property(answers, ({ members, list }) => {
-        let vote = startOpening(OPENING);
+        let vote = startFastAccept(FAST_ACCEPT);
         let chosen: readonly string[] = [];
         for (const [from, names] of list) {
-          vote = onOpened(vote, from, opened(names));
+          vote = onFastAccepted(vote, from, fastAccepted(names));
           const now = outcomesOf(vote, members).flatMap(({ phase, name }) => (phase === 'chosen' ? [name] : []));
           expect(now).toEqual(expect.arrayContaining([...chosen]));
           chosen = now;

@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { onBatch, onRequest } from '../../src/protocol/acceptor.ts';
 import { InvariantError } from '../../src/protocol/invariant.ts';
-import type { Opened, Opening } from '../../src/protocol/messages.ts';
+import type { FastAccept, FastAccepted } from '../../src/protocol/messages.ts';
 import {
   acceptsOf,
-  isOpeningSettled,
-  onOpened,
-  openedOf,
-  openingBallot,
+  fastAcceptBallot,
+  fastAcceptedOf,
+  isFastAcceptSettled,
+  onFastAccepted,
   outcomesOf,
-  startOpening,
+  startFastAccept,
 } from '../../src/protocol/round-zero.ts';
 import {
   accept,
@@ -25,9 +25,9 @@ import {
   state,
 } from '../support/paxos.ts';
 
-type Refusals = Opened['refusals'];
+type Refusals = FastAccepted['refusals'];
 
-const OPENING: Opening = {
+const FAST_ACCEPT: FastAccept = {
   ballot: ballot('0/n1/3'),
   number: 7,
   writes: [
@@ -39,41 +39,47 @@ const OPENING: Opening = {
 const ALL = { number: 7, refusals: [] };
 
 /** Counts these answers in this order. */
-function counted(answers: readonly (readonly [from: string, opened: Opened])[], opening = OPENING) {
-  return answers.reduce((vote, [from, opened]) => onOpened(vote, from, opened), startOpening(opening));
+function counted(answers: readonly (readonly [from: string, fastAccepted: FastAccepted])[], fastAccept = FAST_ACCEPT) {
+  return answers.reduce(
+    (vote, [from, fastAccepted]) => onFastAccepted(vote, from, fastAccepted),
+    startFastAccept(fastAccept),
+  );
 }
 
 /** All was accepted but the first register, against which this stands. */
-const refused = (...refusals: Refusals): Opened => ({ number: 7, refusals });
+const refused = (...refusals: Refusals): FastAccepted => ({ number: 7, refusals });
 const rejected = (promised: string) => rejectedReply('0/n1/3', promised) as Refusals[number];
 const decided = (at: string, opId: string) => decidedReply(at, opId) as Refusals[number];
 
 const phases = (vote: ReturnType<typeof counted>, members = 3) => outcomesOf(vote, members).map(({ phase }) => phase);
 
-describe('what an opening asks', () => {
+describe('what a fast accept asks', () => {
   it('is at round 0, of the home, in its incarnation', () => {
-    expect(openingBallot('n1', 3)).toEqual(ballot('0/n1/3'));
+    expect(fastAcceptBallot('n1', 3)).toEqual(ballot('0/n1/3'));
   });
 
-  it('is one accept for each write, at the ballot of the opening', () => {
-    expect(acceptsOf(OPENING)).toEqual([accept('0/n1/3', 'alice'), { ...accept('0/n1/3', 'bob'), name: 'orders.18' }]);
+  it('is one accept for each write, at the ballot of the fast accept', () => {
+    expect(acceptsOf(FAST_ACCEPT)).toEqual([
+      accept('0/n1/3', 'alice'),
+      { ...accept('0/n1/3', 'bob'), name: 'orders.18' },
+    ]);
   });
 });
 
-describe("an acceptor's answer to an opening", () => {
+describe("an acceptor's answer to a fast accept", () => {
   it('names what was refused, and nothing else', () => {
     const replies = [acceptedReply('0/n1/3'), rejectedReply('0/n1/3', '1/n2/1')];
-    expect(openedOf(OPENING, replies)).toEqual({ number: 7, refusals: replies.slice(1) });
+    expect(fastAcceptedOf(FAST_ACCEPT, replies)).toEqual({ number: 7, refusals: replies.slice(1) });
   });
 
   it('is no answer where the acceptor was silent about a write: silence would mean that it accepted', () => {
-    expect(openedOf(OPENING, [acceptedReply('0/n1/3')])).toBeUndefined();
-    expect(openedOf(OPENING, [])).toBeUndefined();
+    expect(fastAcceptedOf(FAST_ACCEPT, [acceptedReply('0/n1/3')])).toBeUndefined();
+    expect(fastAcceptedOf(FAST_ACCEPT, [])).toBeUndefined();
   });
 
   it('comes of an acceptor as it is: untouched it takes all, with a promise or a decision it refuses that register', () => {
     const answer = (held: Parameters<typeof onBatch>[0]) =>
-      openedOf(OPENING, onBatch(held, [acceptsOf(OPENING)], onRequest).answer.flat());
+      fastAcceptedOf(FAST_ACCEPT, onBatch(held, [acceptsOf(FAST_ACCEPT)], onRequest).answer.flat());
     expect(answer(new Map())).toEqual(ALL);
     expect(answer(new Map([[NAME, state('1/n2/1')]]))).toEqual(refused(rejected('1/n2/1')));
     expect(answer(new Map([[NAME, state('1/n2/1', accepted('1/n2/1', 'carol'), true)]]))).toEqual(
@@ -81,37 +87,39 @@ describe("an acceptor's answer to an opening", () => {
     );
   });
 
-  it('takes the place of an opening of an earlier life, and is refused by one of a later life', () => {
+  it('takes the place of a fast accept of an earlier life, and is refused by one of a later life', () => {
     const answer = (at: string) =>
-      openedOf(
-        OPENING,
-        onBatch(new Map([[NAME, state(at, accepted(at, 'carol'))]]), [acceptsOf(OPENING)], onRequest).answer.flat(),
+      fastAcceptedOf(
+        FAST_ACCEPT,
+        onBatch(new Map([[NAME, state(at, accepted(at, 'carol'))]]), [acceptsOf(FAST_ACCEPT)], onRequest).answer.flat(),
       );
     expect(answer('0/n1/2')).toEqual(ALL);
     expect(answer('0/n1/4')).toEqual(refused(rejected('0/n1/4')));
   });
 
   it('is never a promise, nor what answers a query: that stops the member', () => {
-    expect(() => openedOf(OPENING, [acceptedReply('0/n1/3'), promisedReply('0/n1/3')])).toThrow(InvariantError);
-    expect(() => openedOf(OPENING, [acceptedReply('0/n1/3'), heldReply(null)])).toThrow(InvariantError);
+    expect(() => fastAcceptedOf(FAST_ACCEPT, [acceptedReply('0/n1/3'), promisedReply('0/n1/3')])).toThrow(
+      InvariantError,
+    );
+    expect(() => fastAcceptedOf(FAST_ACCEPT, [acceptedReply('0/n1/3'), heldReply(null)])).toThrow(InvariantError);
   });
 });
 
-describe('the count of an opening', () => {
+describe('the count of a fast accept', () => {
   it('one member counts once, whatever it sends later: the very same object is returned', () => {
     const vote = counted([['n1', ALL]]);
-    expect(onOpened(vote, 'n1', ALL)).toBe(vote);
-    expect(onOpened(vote, 'n1', refused(rejected('1/n2/1')))).toBe(vote);
-    expect(isOpeningSettled(vote, 3)).toBe(false);
+    expect(onFastAccepted(vote, 'n1', ALL)).toBe(vote);
+    expect(onFastAccepted(vote, 'n1', refused(rejected('1/n2/1')))).toBe(vote);
+    expect(isFastAcceptSettled(vote, 3)).toBe(false);
   });
 
-  it('an answer to another opening changes nothing', () => {
+  it('an answer to another fast accept changes nothing', () => {
     const vote = counted([['n1', ALL]]);
-    expect(onOpened(vote, 'n2', { number: 6, refusals: [] })).toBe(vote);
-    expect(onOpened(vote, 'n2', { number: 8, refusals: [] })).toBe(vote);
+    expect(onFastAccepted(vote, 'n2', { number: 6, refusals: [] })).toBe(vote);
+    expect(onFastAccepted(vote, 'n2', { number: 8, refusals: [] })).toBe(vote);
   });
 
-  it('a refusal of a name that is not in the opening changes no outcome', () => {
+  it('a refusal of a name that is not in the fast accept changes no outcome', () => {
     const stray = { ...rejected('9/n2/1'), name: 'orders.99' };
     expect(
       phases(
@@ -133,28 +141,28 @@ describe('the count of an opening', () => {
     it(`of ${members} is won by a majority with the home, however it comes in, and never without the home`, () => {
       const answers = home.map((from) => [from, ALL] as const);
       for (const order of [answers, answers.toReversed()]) {
-        expect(isOpeningSettled(counted(order.slice(1)), members)).toBe(false);
+        expect(isFastAcceptSettled(counted(order.slice(1)), members)).toBe(false);
         expect(phases(counted(order.slice(1)), members)).toEqual(['beaten', 'beaten']);
-        expect(isOpeningSettled(counted(order), members)).toBe(true);
+        expect(isFastAcceptSettled(counted(order), members)).toBe(true);
         expect(outcomesOf(counted(order), members)).toEqual([
           { phase: 'chosen', name: NAME, decision: accepted('0/n1/3', 'alice'), isCounted: true },
           { phase: 'chosen', name: 'orders.18', decision: accepted('0/n1/3', 'bob'), isCounted: true },
         ]);
       }
       const without = counted(others.map((from) => [from, ALL]));
-      expect(isOpeningSettled(without, members)).toBe(false);
+      expect(isFastAcceptSettled(without, members)).toBe(false);
       expect(phases(without, members)).toEqual(['beaten', 'beaten']);
     });
   }
 
   it('a home alone is no quorum of two', () => {
-    expect(isOpeningSettled(counted([['n1', ALL]]), 2)).toBe(false);
+    expect(isFastAcceptSettled(counted([['n1', ALL]]), 2)).toBe(false);
     expect(phases(counted([['n1', ALL]]), 2)).toEqual(['beaten', 'beaten']);
   });
 });
 
 describe('what stands against a write', () => {
-  it('a refusal is of one register: the others of the opening are chosen all the same', () => {
+  it('a refusal is of one register: the others of the fast accept are chosen all the same', () => {
     expect(
       phases(
         counted([
@@ -200,7 +208,7 @@ describe('what stands against a write', () => {
     expect(outcome).toEqual({ phase: 'beaten', name: NAME, ballot: ballot('0/n1/3'), highest: ballot('0/n1/3') });
   });
 
-  it('one that somebody knows to be decided is settled by that, though it is not what was opened, and not chosen here', () => {
+  it('one that somebody knows to be decided is settled by that, though it is not what was fast-proposed, and not chosen here', () => {
     const answers = [['n3', refused(decided('1/n2/1', 'carol'))]] as const;
     const [told, open] = outcomesOf(counted(answers), 3);
     expect(told).toEqual({ phase: 'chosen', name: NAME, decision: accepted('1/n2/1', 'carol'), isCounted: false });

@@ -11,7 +11,7 @@ const happening: fc.Arbitrary<Happening> = fc.record({
     { weight: 6, arbitrary: fc.constantFrom('duplicate' as const, 'lose' as const) },
     { weight: 4, arbitrary: fc.constantFrom('propose' as const, 'conclude' as const) },
     { weight: 2, arbitrary: fc.constantFrom('ask' as const, 'crash acceptor' as const) },
-    { weight: 2, arbitrary: fc.constantFrom('open' as const, 'crash home' as const) },
+    { weight: 2, arbitrary: fc.constantFrom('fastAccept' as const, 'crash home' as const) },
     { weight: 1, arbitrary: fc.constant('crash proposer' as const) },
   ),
   index: fc.nat({ max: 200 }),
@@ -19,7 +19,7 @@ const happening: fc.Arbitrary<Happening> = fc.record({
 
 const schedules = fc.array(happening, { maxLength: HAPPENINGS_MAX, size: 'max' });
 
-describe('any schedule of messages lost, doubled and reordered, of crashes, and of a home that opens once a life', () => {
+describe('any schedule of messages lost, doubled and reordered, of crashes, and of a home that fast-proposes once a life', () => {
   for (const [acceptors, proposers] of [
     [3, 1],
     [3, 2],
@@ -48,7 +48,7 @@ describe('any schedule of messages lost, doubled and reordered, of crashes, and 
       for (const next of schedule) cluster.happen(next);
       const { history } = cluster;
       if (history.chosen === undefined) return 'undecided';
-      return history.chosenByOpening ? 'in round 0' : 'in a later round';
+      return history.chosenByFastAccept ? 'in round 0' : 'in a later round';
     });
     for (const end of ['undecided', 'in round 0', 'in a later round']) {
       expect(ends.filter((one) => one === end).length, end).toBeGreaterThan(30);

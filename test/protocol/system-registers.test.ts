@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import {
   choosesMembers,
-  epochOfCarryover,
+  epochOfTransfer,
   floorRegisterOf,
   isFloorRegister,
   isOfSystem,
@@ -23,6 +23,6 @@ test('each register of the system is of one kind, and those of clients are of no
   expect(ALL.filter(choosesMembers)).toEqual([CHOICE]);
   expect(ALL.filter(isFloorRegister)).toEqual([FLOOR]);
   expect(ALL.filter(isRetirementEntry)).toEqual([ENTRY]);
-  expect(ALL.filter((name) => epochOfCarryover(name) !== undefined)).toEqual([PART]);
-  expect(epochOfCarryover(PART)).toBe(12);
+  expect(ALL.filter((name) => epochOfTransfer(name) !== undefined)).toEqual([PART]);
+  expect(epochOfTransfer(PART)).toBe(12);
 });

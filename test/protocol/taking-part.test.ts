@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import {
   admit,
   foreignTo,
-  type Hello,
+  type Heartbeat,
   hasFallenSilent,
   introduce,
   isOfEpoch,
@@ -22,30 +22,30 @@ const KNOWN: KnownCluster = {
   own: storeOf('n1'),
   peers: [storeOf('n2'), storeOf('n3')],
 };
-const HELLO: Hello = { credentials: processOf('n2'), members: MEMBERS, enrolled: true, remembers: [] };
+const HEARTBEAT: Heartbeat = { credentials: processOf('n2'), members: MEMBERS, enrolled: true, remembers: [] };
 
 test('a process of another epoch is of this cluster if the two know one store in common', () => {
   const credentials = processOf('n4', { epoch: 1 });
-  const hello = { ...HELLO, credentials, members: ['n3', 'n4'] };
-  expect(foreignTo(KNOWN, { ...hello, remembers: [storeOf('n3')] })).toBeUndefined();
-  expect(foreignTo(KNOWN, { ...hello, remembers: [{ ...storeOf('n3'), storeId: 'other' }] })).toBe('other-stores');
+  const heartbeat = { ...HEARTBEAT, credentials, members: ['n3', 'n4'] };
+  expect(foreignTo(KNOWN, { ...heartbeat, remembers: [storeOf('n3')] })).toBeUndefined();
+  expect(foreignTo(KNOWN, { ...heartbeat, remembers: [{ ...storeOf('n3'), storeId: 'other' }] })).toBe('other-stores');
 });
 
 test('only a peer that was met, under its name and on its store, may know this member by another store', () => {
   const remembers = [{ ...storeOf('n1', false), storeId: 'other' }];
-  expect(foreignTo(KNOWN, { ...HELLO, remembers })).toBeUndefined();
+  expect(foreignTo(KNOWN, { ...HEARTBEAT, remembers })).toBeUndefined();
   const known = { ...KNOWN, peers: [{ ...storeOf('n2'), member: 'n3' }] };
-  expect(foreignTo(known, { ...HELLO, remembers })).toBe('other-stores');
+  expect(foreignTo(known, { ...HEARTBEAT, remembers })).toBe('other-stores');
 });
 
-test('a store is not enrolled by saying hello again', () => {
+test('a store is not enrolled by saying heartbeat again', () => {
   const record = { ...processOf('n2'), enrolled: false };
-  expect(admit(KNOWN, record, { ...HELLO, enrolled: false })).toEqual({ admitted: true, record });
+  expect(admit(KNOWN, record, { ...HEARTBEAT, enrolled: false })).toEqual({ admitted: true, record });
 });
 
 test('a member that restarts without a further commit is no old copy', () => {
   const record = { ...processOf('n2', { incarnation: 2, session: 'earlier' }), enrolled: true };
-  expect(admit(KNOWN, record, HELLO).admitted).toBe(true);
+  expect(admit(KNOWN, record, HEARTBEAT).admitted).toBe(true);
 });
 
 test('a member that is only introduced has no process that could be trusted', () => {

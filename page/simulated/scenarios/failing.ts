@@ -1,4 +1,4 @@
-import { alice, bob, carol, onOpening, type Scenario, SEAT } from '../scenario.ts';
+import { alice, bob, carol, onFastAccept, type Scenario, SEAT } from '../scenario.ts';
 import { onChosen, onReturned, onSent, onState } from '../steps.ts';
 
 /** What may happen to members and messages in the middle of it. */
@@ -16,7 +16,7 @@ export const FAILING: readonly Scenario[] = [
     ],
     steps: [
       { atMs: 50, ...alice },
-      { atMs: 0, type: 'kill', member: 'n1', once: onOpening() },
+      { atMs: 0, type: 'kill', member: 'n1', once: onFastAccept() },
       { atMs: 300, type: 'restart', member: 'n1', once: onChosen(SEAT) },
     ],
     durationMs: 1_800,
@@ -137,7 +137,7 @@ export const FAILING: readonly Scenario[] = [
     steps: [
       { atMs: 20, type: 'cut', member: 'n3' },
       { atMs: 50, ...alice, isOnce: true },
-      { atMs: 0, type: 'kill', member: 'n1', once: onOpening() },
+      { atMs: 0, type: 'kill', member: 'n1', once: onFastAccept() },
       { atMs: 300, ...carol, member: 'n2' },
       { atMs: 900, type: 'kill', member: 'n2' },
       { atMs: 900, type: 'heal' },

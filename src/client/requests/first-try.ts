@@ -1,7 +1,7 @@
 /*
  * Repeats the first attempt of an operation a little sooner while answers are quick.
  *
- * A request that was on its way to a member that dies is never answered, and a stand-in is ready within half a second.
+ * A request that was on its way to a member that dies is never answered, and an acting leader is ready within half a second.
  * So the time of the first attempt is the pause that callers see. It is shortened only after a quick answer, and only if
  * full attempts can follow. So a far or overloaded cluster gets no additional requests, and no operation fails by it.
  */

@@ -1,7 +1,13 @@
 import { type Ballot, type MemberId, NO_BALLOT } from '../../protocol/ballot.ts';
 import { isFloor } from '../../protocol/floor.ts';
-import { type Credentials, type Hello, type KnownStore, MEMBERS_MAX, type Refusal } from '../../protocol/membership.ts';
-import type { Opened, Opening, Reply, Request, Write } from '../../protocol/messages.ts';
+import {
+  type Credentials,
+  type Heartbeat,
+  type KnownStore,
+  MEMBERS_MAX,
+  type Refusal,
+} from '../../protocol/membership.ts';
+import type { FastAccept, FastAccepted, Reply, Request, Write } from '../../protocol/messages.ts';
 import type { Accepted, Proposal } from '../../protocol/register.ts';
 import { Malformed } from './malformed.ts';
 import { type BinaryCodec, flag, list, maybe, oneOf, struct, tagged, whole } from './schema.ts';
@@ -59,22 +65,22 @@ export const reply = tagged<Reply>('a reply', {
   retired: [6, { name }],
 });
 
-const refusalOfOpening = tagged<Opened['refusals'][number]>('a refusal of an opening', {
+const refusalOfFastAccept = tagged<FastAccepted['refusals'][number]>('a refusal of a fast accept', {
   rejected: [3, { name, ballot, promised: ballot }],
   decided: [4, { name, decision: accepted }],
   retired: [6, { name }],
 });
 
-export const opening = struct<Opening>({
+export const fastAccept = struct<FastAccept>({
   ballot,
-  number: whole(1, 'the number of an opening'),
+  number: whole(1, 'the number of a fast accept'),
   writes: list(struct<Write>({ name, proposal }), 'writes'),
-  chosen: list(whole(1, 'the number of an opening'), 'openings'),
+  chosen: list(whole(1, 'the number of a fast accept'), 'fast accepts'),
 });
 
-export const opened = struct<Opened>({
-  number: whole(1, 'the number of an opening'),
-  refusals: list(refusalOfOpening, 'refusals'),
+export const fastAccepted = struct<FastAccepted>({
+  number: whole(1, 'the number of a fast accept'),
+  refusals: list(refusalOfFastAccept, 'refusals'),
 });
 
 /** The epoch in which a store votes. That of a learner is -1. */
@@ -92,13 +98,13 @@ export const credentials = struct<Credentials>({
   commits: whole(0, 'the count of commits'),
 });
 
-export const hello = struct<Hello>({
+export const heartbeat = struct<Heartbeat>({
   credentials,
-  members: list(member, 'members of a hello', MEMBERS_MAX),
+  members: list(member, 'members of a heartbeat', MEMBERS_MAX),
   enrolled: isEnrolled,
   remembers: list(
     struct<KnownStore>({ member, storeId: token('the id of a store'), enrolled: isEnrolled }),
-    'stores of a hello',
+    'stores of a heartbeat',
     MEMBERS_MAX,
   ),
 });

@@ -66,7 +66,7 @@ export interface MemberStatus {
   /** The epoch in which it votes. It rises by one with each change of members. -1 for a learner. */
   readonly epoch: number;
   readonly state: MemberState;
-  /** Whether it is the leader of the clients' writes. One member at a time is, except while that changes. */
+  /** Whether it is the leader, which takes the clients' writes. One member at a time is, except while that changes. */
   readonly takesWrites: boolean;
   /** The name of the NATS cluster that it is connected to. Absent if that has none. */
   readonly region?: string | undefined;

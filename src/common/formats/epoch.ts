@@ -28,12 +28,12 @@ export type ChangeRequest = z.infer<typeof CHANGE>;
 /** The answer: the reason for a refusal, or null once the change is in progress. */
 export const CHANGE_ANSWER = z.object({ problem: z.nullable(z.string()) });
 
-export function encodeChoice({ number, replicas, seals, carryover, journals }: Choice): Uint8Array {
+export function encodeChoice({ number, replicas, seals, transferredState, journals }: Choice): Uint8Array {
   const value: z.infer<typeof CHOICE> = {
     number,
     seats: [...replicas],
     seals: [...seals],
-    estate: [...carryover],
+    estate: [...transferredState],
     journals: [...journals],
   };
   return new TextEncoder().encode(JSON.stringify(value));
@@ -42,5 +42,5 @@ export function encodeChoice({ number, replicas, seals, carryover, journals }: C
 /** Decodes the value of the register of an epoch, which only members write. */
 export function decodeChoice(value: Uint8Array): Choice {
   const { seats, estate, ...choice } = CHOICE.parse(JSON.parse(new TextDecoder().decode(value)));
-  return { ...choice, replicas: seats, carryover: estate };
+  return { ...choice, replicas: seats, transferredState: estate };
 }

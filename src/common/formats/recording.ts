@@ -26,7 +26,7 @@ export type BallotText = string;
 export interface RecordedMessage {
   /**
    * The term: `prepare`, `promised`, `accept`, `accepted`, `rejected`, `query`, `held`, `decide`, `decided`, `open`,
-   * `opened`, `hello`, …
+   * `opened`, …
    */
   readonly type: string;
   /** Absent if the message is about no register, or about many: then `fields` lists them. */

@@ -11,7 +11,7 @@ export const PAYLOAD_BYTES_DEFAULT = 1_048_576;
 
 /**
  * An upper bound for the bytes around the value in a message about one register, including the
- * numbers of 256 chosen openings.
+ * numbers of 256 chosen fast accepts.
  */
 export const VALUE_AROUND_BYTES = 4_096;
 

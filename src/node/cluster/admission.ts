@@ -8,7 +8,7 @@ import type {
   AdmissionResult as Admitted,
   Credentials,
   Foreign,
-  Hello,
+  Heartbeat,
   PeerRecord,
   Refusal,
 } from '../../protocol/membership.ts';
@@ -19,7 +19,7 @@ import type { KnownPeers, Peer } from './known-peers.ts';
 type Objection = Refusal | 'earlier-epoch' | 'no-answer' | undefined;
 
 /**
- * Decides whether to accept the messages of each process that says hello. It saves the record of a peer
+ * Decides whether to accept the messages of each process that sends a heartbeat. It saves the record of a peer
  * before anything that the peer says counts.
  */
 export class Admission {
@@ -42,19 +42,19 @@ export class Admission {
   }
 
   /** Returns why a process belongs to another cluster, or undefined if nothing shows that it does. */
-  foreign(hello: Hello): Foreign | undefined {
+  foreign(heartbeat: Heartbeat): Foreign | undefined {
     const { rules, store } = this.#context;
     const { cluster, members, member, storeId, epoch } = store.identity;
     const own = { member, storeId, enrolled: store.enrolled };
-    return rules.foreignTo({ cluster, members, epoch, own, peers: this.#peers.stores() }, hello);
+    return rules.foreignTo({ cluster, members, epoch, own, peers: this.#peers.stores() }, heartbeat);
   }
 
-  /** Decides on one hello at a time. The decision is on disk before the next hello is considered. */
-  consider(sender: Credentials, hello: Hello): Promise<Objection> {
+  /** Decides on one heartbeat at a time. The decision is on disk before the next heartbeat is considered. */
+  consider(sender: Credentials, heartbeat: Heartbeat): Promise<Objection> {
     const considered = this.#last.then(async () => {
-      const { credentials } = hello;
-      const refusal = isTooOld(credentials.session) ? this.#ignoreTooOld(credentials) : await this.#admit(hello);
-      // Record the current commit count, so that a copy of the store with fewer commits is refused. The hello itself
+      const { credentials } = heartbeat;
+      const refusal = isTooOld(credentials.session) ? this.#ignoreTooOld(credentials) : await this.#admit(heartbeat);
+      // Record the current commit count, so that a copy of the store with fewer commits is refused. The heartbeat itself
       // has only the count at the start of the process.
       if (refusal === undefined) this.#peers.noteSender(sender);
       return refusal;
@@ -63,19 +63,19 @@ export class Admission {
     return considered;
   }
 
-  async #admit(hello: Hello): Promise<Objection> {
+  async #admit(heartbeat: Heartbeat): Promise<Objection> {
     const { rules, store } = this.#context;
-    const { member, session, epoch } = hello.credentials;
+    const { member, session, epoch } = heartbeat.credentials;
     // Stores without a vote share `NO_EPOCH`, but not their lists of members. They neither admit nor refuse anybody.
     if (this.#lifetime.hasEnded || store.identity.epoch === NO_EPOCH) return 'no-answer';
     const peer = this.#peers.get(member);
-    if (!rules.isOfEpoch(store.identity.epoch, hello.credentials)) {
-      return epoch > store.identity.epoch ? 'no-answer' : this.#judgeEarlier(peer, hello);
+    if (!rules.isOfEpoch(store.identity.epoch, heartbeat.credentials)) {
+      return epoch > store.identity.epoch ? 'no-answer' : this.#judgeEarlier(peer, heartbeat);
     }
-    const admission = this.#judge(peer, hello);
+    const admission = this.#judge(peer, heartbeat);
     if (!admission.admitted || peer === undefined) {
       const refusal = admission.admitted ? 'second-process' : admission.refusal;
-      this.#reportRefused(hello.credentials, refusal);
+      this.#reportRefused(heartbeat.credentials, refusal);
       return refusal;
     }
     const { record } = admission;
@@ -84,7 +84,7 @@ export class Admission {
       if (peer.record?.session !== session || peer.record.enrolled !== record.enrolled) {
         await this.#remember(member, peer, record);
       }
-      if (hello.enrolled) await this.#meetIntroduced(hello);
+      if (heartbeat.enrolled) await this.#meetIntroduced(heartbeat);
     } catch (error) {
       this.#context.fail(error);
       return 'no-answer';
@@ -107,7 +107,7 @@ export class Admission {
   }
 
   /** Saves records of members that this one has not met, with the stores by which a peer knows them. */
-  async #meetIntroduced({ remembers }: Hello): Promise<void> {
+  async #meetIntroduced({ remembers }: Heartbeat): Promise<void> {
     for (const store of remembers) {
       const peer = this.#peers.get(store.member);
       const record = this.#context.rules.introduce(peer?.record, store);
@@ -116,19 +116,19 @@ export class Admission {
     }
   }
 
-  #judge(peer: Peer | undefined, hello: Hello): Admitted {
-    const foreign = this.foreign(hello);
+  #judge(peer: Peer | undefined, heartbeat: Heartbeat): Admitted {
+    const foreign = this.foreign(heartbeat);
     if (foreign === 'other-stores') return { admitted: false, refusal: foreign };
-    return this.#context.rules.admit(this.#context.store.identity, peer?.record, hello);
+    return this.#context.rules.admit(this.#context.store.identity, peer?.record, heartbeat);
   }
 
   /** Refuses an old copy of a store that may vote in this epoch already: it would enter the epoch without its votes. */
-  #judgeEarlier(peer: Peer | undefined, hello: Hello): Refusal | 'earlier-epoch' {
+  #judgeEarlier(peer: Peer | undefined, heartbeat: Heartbeat): Refusal | 'earlier-epoch' {
     const record = peer?.record;
-    if (record === undefined || record.storeId !== hello.credentials.storeId) return 'earlier-epoch';
+    if (record === undefined || record.storeId !== heartbeat.credentials.storeId) return 'earlier-epoch';
     const { rules, store } = this.#context;
-    // The hello lists the members of the earlier epoch, so that list is not compared.
-    const admission = rules.admit(store.identity, record, { ...hello, members: store.identity.members });
+    // The heartbeat lists the members of the earlier epoch, so that list is not compared.
+    const admission = rules.admit(store.identity, record, { ...heartbeat, members: store.identity.members });
     return admission.admitted ? 'earlier-epoch' : admission.refusal;
   }
 
@@ -139,7 +139,7 @@ export class Admission {
     return 'no-answer';
   }
 
-  /** Reports a refused process once, however often it says hello. */
+  /** Reports a refused process once, however often it sends a heartbeat. */
   #reportRefused({ member, session }: Credentials, refusal: Refusal): void {
     if (this.#told.add(`${session} ${refusal}`)) this.#context.emit({ type: 'peer-refused', member, refusal });
   }

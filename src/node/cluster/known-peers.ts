@@ -16,9 +16,9 @@ export interface Peer {
   up: boolean;
   /** The process that said goodbye. */
   left: string | undefined;
-  /** The time of the first hello since its last answer. A peer that has just appeared owes no answer yet. */
+  /** The time of the first heartbeat since its last answer. A peer that has just appeared owes no answer yet. */
   askedMs: number | undefined;
-  /** Whether it is heard, but has left the hellos of this member unanswered for too long. */
+  /** Whether it is heard, but has left the heartbeats of this member unanswered for too long. */
   isOneWay: boolean;
 }
 
@@ -92,20 +92,20 @@ export class KnownPeers {
     this.#context.emit({ type: 'peer-up', member, incarnation: peer.record?.incarnation ?? 0 });
   }
 
-  /** Records that a peer hears this member, because its admitted process has answered a hello. */
+  /** Records that a peer hears this member, because its admitted process has answered a heartbeat. */
   noteAnswer(sender: Credentials): void {
     const peer = this.#peerAdmittedAs(sender);
     if (peer !== undefined) this.clearDoubt(sender.member, peer);
   }
 
-  /** Assumes that a peer hears this member, until it leaves further hellos unanswered. */
+  /** Assumes that a peer hears this member, until it leaves further heartbeats unanswered. */
   clearDoubt(_: MemberId, peer: Peer): void {
     peer.askedMs = undefined;
     peer.isOneWay = false;
   }
 
-  /** Records that a hello leaves, and reports the peers that are heard but have not answered for too long. */
-  noteHello(): void {
+  /** Records that a heartbeat leaves, and reports the peers that are heard but have not answered for too long. */
+  noteHeartbeat(): void {
     const { clock, settings, emit } = this.#context;
     const nowMs = clock.now();
     for (const [member, peer] of this.#peers) {
@@ -137,7 +137,7 @@ export class KnownPeers {
     return this.count((peer) => isHeard(peer) && !peer.isOneWay);
   }
 
-  /** Lists the other members that are heard, and have left no hello unanswered for a given time. */
+  /** Lists the other members that are heard, and have left no heartbeat unanswered for a given time. */
   answering(withinMs: number): MemberId[] {
     const sinceMs = this.#context.clock.now() - withinMs;
     return this.#list((peer) => isHeard(peer) && (peer.askedMs ?? Number.POSITIVE_INFINITY) > sinceMs);

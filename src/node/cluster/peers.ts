@@ -5,7 +5,7 @@ import { RecentNames } from '../../common/recent-names.ts';
 import type { Cancel, Lifetime } from '../../common/timing/lifetime.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { type Epoch, NO_EPOCH, UNKNOWN_STORE } from '../../protocol/epochs.ts';
-import type { Credentials, Foreign, Hello, Refusal } from '../../protocol/membership.ts';
+import type { Credentials, Foreign, Heartbeat, Refusal } from '../../protocol/membership.ts';
 import { majority } from '../../protocol/quorum.ts';
 import type { MemberContext } from '../roles/context.ts';
 import { Admission } from './admission.ts';
@@ -17,13 +17,13 @@ import { Weight } from './weight.ts';
 const REMEMBERED: ReadonlySet<Refusal> = new Set<Refusal>(['lost-disk', 'old-copy', 'second-process']);
 
 /**
- * Introduces this member to the others. It says hello with every heartbeat, and joins once enough of them
+ * Introduces this member to the others. It sends heartbeats, and joins once enough of them
  * accept its messages.
  */
 export class Peers extends KnownPeers {
   /** The newest epoch whose size matches this learner's member list, so its majorities are valid. */
   followedEpoch: number = NO_EPOCH;
-  /** When a member last said hello from a later epoch or start, which this one has to save before the two can talk. */
+  /** When a member last sent a heartbeat from a later epoch or start, which this one has to save before the two can talk. */
   overtakenMs = Number.NEGATIVE_INFINITY;
   readonly #context: MemberContext;
   readonly #admission: Admission;
@@ -46,7 +46,7 @@ export class Peers extends KnownPeers {
     this.#onMoved = onMoved;
     this.#context = context;
     this.#lifetime = context.lifetime.child();
-    // A process that this member has just met may have started after the last hello. Say hello again, rather
+    // A process that this member has just met may have started after the last heartbeat. Send another, rather
     // than wait for the next heartbeat.
     this.#admission = new Admission(context, this, this.#lifetime, () => this.#admitted || this.beat());
     this.#weight = context.takeWeight && new Weight(context, this);
@@ -64,21 +64,21 @@ export class Peers extends KnownPeers {
     void this.#join();
   }
 
-  /** Stops hellos and admissions before the member ends, because its store is about to enter another epoch. */
+  /** Stops heartbeats and admissions before the member ends, because its store is about to enter another epoch. */
   stop(): void {
     this.#lifetime.end();
   }
 
   /** Returns why a process belongs to another cluster, or undefined if nothing shows that it does. */
-  foreign(hello: Hello): Foreign | undefined {
-    return this.#admission.foreign(hello);
+  foreign(heartbeat: Heartbeat): Foreign | undefined {
+    return this.#admission.foreign(heartbeat);
   }
 
   /**
    * Returns whether another process runs under this member's id on another store, while this store is new.
    * Then either of the two could become the enrolled one.
    */
-  isRival({ credentials: { member, storeId } }: Hello): boolean {
+  isRival({ credentials: { member, storeId } }: Heartbeat): boolean {
     const { identity, enrolled } = this.#context.store;
     return !enrolled && member === identity.member && storeId !== identity.storeId;
   }
@@ -86,15 +86,15 @@ export class Peers extends KnownPeers {
   /** Builds the message about this process that everyone on the prefix receives. */
   presence(stage: Stage): Presence {
     const sender = this.#context.credentials();
-    return { type: 'presence', sender, hello: this.#hello(sender), stage };
+    return { type: 'presence', sender, heartbeat: this.#heartbeat(sender), stage };
   }
 
-  /** Answers the hello of another member. */
-  onHello({ sender, hello }: Extract<PeerMessage, { readonly type: 'hello' }>, respond: Respond): void {
+  /** Answers the heartbeat of another member. */
+  onHeartbeat({ sender, heartbeat }: Extract<PeerMessage, { readonly type: 'heartbeat' }>, respond: Respond): void {
     if (this.#isLater(sender)) this.overtakenMs = this.#context.clock.now();
-    // The sender is in a later epoch. Say hello at once, because its answer names the members of that epoch.
+    // The sender is in a later epoch. Send a heartbeat at once, because its answer names the members of that epoch.
     if (sender.epoch > this.#context.store.identity.epoch && this.#told.add(sender.session)) this.beat();
-    void this.#admission.consider(sender, hello).then((refusal) => {
+    void this.#admission.consider(sender, heartbeat).then((refusal) => {
       if (this.#lifetime.hasEnded || refusal === 'no-answer') return;
       if (refusal === 'earlier-epoch') {
         respond({ type: 'moved', sender: this.#context.credentials(), epoch: this.epoch });
@@ -105,7 +105,7 @@ export class Peers extends KnownPeers {
       const own = this.#context.credentials();
       respond(
         refusal === undefined
-          ? { type: 'welcome', sender: own, hello: this.#hello(own) }
+          ? { type: 'welcome', sender: own, heartbeat: this.#heartbeat(own) }
           : { type: 'refusal', sender: own, refusal },
       );
     });
@@ -142,13 +142,13 @@ export class Peers extends KnownPeers {
     return this.#context.rules.mayTakeWrites(this.countHeard(), this.#context.members);
   }
 
-  /** Says hello to every member now, and again with every heartbeat. */
+  /** Sends a heartbeat to every member now, and again every `heartbeatMs`. */
   beat(): void {
     if (this.#lifetime.hasEnded) return;
     const { clock, transport, settings, credentials, store, members } = this.#context;
     this.#cancelNextBeat?.();
     const sender = credentials();
-    const message: PeerMessage = { type: 'hello', sender, hello: this.#hello(sender) };
+    const message: PeerMessage = { type: 'heartbeat', sender, heartbeat: this.#heartbeat(sender) };
     const askedMs = clock.now();
     let isLate = false;
     const onAnswer = (answer: PeerMessage) => {
@@ -158,7 +158,7 @@ export class Peers extends KnownPeers {
     const isMinority = 1 + this.up().size < majority(members);
     const hasWaited = clock.now() - this.#startedMs >= settings.peerSilentMs;
     const mayBeNoMember = store.isSealed || (store.enrolled && isMinority && hasWaited);
-    // Listen for a whole heartbeat: a sealed store sends its next hello before the answers arrive.
+    // Listen for a whole interval: a sealed store sends its next heartbeat before the answers arrive.
     const listening = this.#lifetime.child();
     listening.onEnd(mayBeNoMember ? this.#askEach(message, onAnswer) : transport.ask(message, onAnswer));
     listening.after(settings.heartbeatMs, () => {
@@ -168,7 +168,7 @@ export class Peers extends KnownPeers {
     });
     this.noticeSilence();
     this.#weight?.onBeat(listening);
-    this.noteHello();
+    this.noteHeartbeat();
     this.#explainWaiting();
     this.#flush();
     this.#cancelNextBeat = this.#lifetime.after(settings.heartbeatMs, () => this.beat());
@@ -248,8 +248,8 @@ export class Peers extends KnownPeers {
       this.#noteFollowed(answer.epoch);
     }
     if (answer.type === 'welcome') {
-      if (answer.hello.credentials.member !== answer.sender.member) return;
-      void this.#admission.consider(answer.sender, answer.hello).then((refusal) => {
+      if (answer.heartbeat.credentials.member !== answer.sender.member) return;
+      void this.#admission.consider(answer.sender, answer.heartbeat).then((refusal) => {
         if (refusal !== undefined) return;
         peer.welcomed = true;
         peer.refusal = undefined;
@@ -327,7 +327,7 @@ export class Peers extends KnownPeers {
    * Uses the commit count at the start of the process. Otherwise, an old copy could save until it has as many
    * commits as the store that it is a copy of.
    */
-  #hello(sender: Credentials): Hello {
+  #heartbeat(sender: Credentials): Heartbeat {
     const credentials = { ...sender, commits: this.#openedCommits };
     const { identity, enrolled } = this.#context.store;
     return { credentials, members: identity.members, enrolled, remembers: this.stores() };

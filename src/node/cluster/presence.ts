@@ -155,14 +155,14 @@ export class PrefixWatch {
   #note(message: Presence, isAnswer: boolean): void {
     const { clock, emit } = this.#context;
     const { identity } = this.#context.store;
-    const { sender, hello, stage } = message;
+    const { sender, heartbeat, stage } = message;
     const { session } = sender;
     if (stage === 'left') this.#gone.add(session);
     // Messages that a process sent before its goodbye may arrive after it.
     else if (this.#gone.has(session)) return;
     this.#peers.noteSender(sender);
     if (stage === 'left') this.#peers.leaves(sender);
-    if (this.#peers.isRival(hello)) this.#noteRival(message);
+    if (this.#peers.isRival(heartbeat)) this.#noteRival(message);
     const clash = this.#clashWith(message, isAnswer);
     if (clash === undefined) {
       this.onAnnounced(message);
@@ -174,7 +174,7 @@ export class PrefixWatch {
     this.#companions.delete(session);
     if (stage !== 'joining') this.#strangers.delete(session);
     if (stage === 'serving') {
-      const what = describeClash(identity, hello, clash);
+      const what = describeClash(identity, heartbeat, clash);
       this.#strangers.set(session, { clash: what, heardMs: clock.now() });
       if (isAnswer) this.#answer = what;
     } else if (stage === 'joining' && this.#told.add(session)) {
@@ -188,9 +188,9 @@ export class PrefixWatch {
    * The peers decide which one of two processes on copies of one store they accept. A member without peers
    * has to decide that itself.
    */
-  #clashWith({ sender, hello, stage }: Presence, isAnswer: boolean): Clash | undefined {
+  #clashWith({ sender, heartbeat, stage }: Presence, isAnswer: boolean): Clash | undefined {
     const { identity } = this.#context.store;
-    const foreign = this.#peers.foreign(hello);
+    const foreign = this.#peers.foreign(heartbeat);
     // A learner may know of one member only.
     const isCopy = sender.storeId === identity.storeId;
     if (foreign !== undefined || identity.members.length > 1 || !isCopy) return foreign;
@@ -262,7 +262,7 @@ export class PrefixWatch {
   }
 }
 
-function describeStranger({ hello: { credentials, members } }: Presence): string {
+function describeStranger({ heartbeat: { credentials, members } }: Presence): string {
   const { cluster, member, storeId } = credentials;
   return `${member} of cluster ${cluster} (members ${members.join(', ')}; store ${storeId})`;
 }

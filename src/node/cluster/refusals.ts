@@ -1,7 +1,7 @@
 import type { Identity } from '../../common/ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { Epoch } from '../../protocol/epochs.ts';
-import type { Credentials, Foreign, Hello, Refusal } from '../../protocol/membership.ts';
+import type { Credentials, Foreign, Heartbeat, Refusal } from '../../protocol/membership.ts';
 
 const NOTHING_LOST =
   'The other members keep serving, and nothing that was decided is lost while a majority of them keep their disks.';
@@ -57,7 +57,7 @@ export type Clash = Foreign | 'second-process';
 /** Explains a clash and what to do. */
 export function describeClash(
   { member: self, cluster: own }: Pick<Identity, 'member' | 'cluster'>,
-  { credentials, members }: Hello,
+  { credentials, members }: Heartbeat,
   clash: Clash,
 ): string {
   const { cluster, member, storeId } = credentials;

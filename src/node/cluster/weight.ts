@@ -9,7 +9,7 @@ import type { KnownPeers } from './known-peers.ts';
  * Decides when this member draws requests away from a peer: while a majority answers this member, and that peer does
  * not, although NATS still has its subscriptions. `QueueWeight` carries it out.
  *
- * A hello goes to all peers at once, so a member that is cut off misses them all at once. A peer counts as silent after
+ * A heartbeat goes to all peers at once, so a member that is cut off misses them all at once. A peer counts as silent after
  * half the time for reporting it as down, or as soon as it has missed its probes and a majority has answered since.
  * Weight without need costs subscriptions, and ends with the peer's answer.
  */
@@ -29,15 +29,15 @@ export class Weight {
     this.#startedMs = context.clock.now();
   }
 
-  /** Records that a peer has missed its probes. The caller says hello to all. */
+  /** Records that a peer has missed its probes. The caller sends a heartbeat to all. */
   suspect(member: MemberId): void {
     this.#suspects.set(member, new Set());
   }
 
-  /** Probes each peer that owes an answer to a hello. A hello goes to all, so NATS cannot report that one is gone. */
+  /** Probes each peer that owes an answer to a heartbeat. A heartbeat goes to all, so NATS cannot report that one is gone. */
   onBeat(listening: Lifetime): void {
     const { transport, credentials, clock, settings } = this.#context;
-    // Members that meet say hello more often, and those answers are still on their way.
+    // Members that meet send heartbeats more often, and those answers are still on their way.
     const overdueMs = clock.now() - settings.heartbeatMs / 2;
     for (const member of this.#peers.staying()) {
       if ((this.#peers.get(member)?.askedMs ?? overdueMs) >= overdueMs) continue;

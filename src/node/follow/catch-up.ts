@@ -50,7 +50,7 @@ export interface Behind {
 
 /**
  * Completes the decisions of this member by reading the journals of its peers. It skips the parts in which the home
- * opened registers and this member missed none of these openings, so a healthy cluster does not pay for it. A store
+ * fast-proposed registers and this member missed none of these fast accepts, so a healthy cluster does not pay for it. A store
  * without a vote copies without pausing.
  *
  * After each step it pauses in proportion to the work: to `catchUpPercent` of its time if it is likely to be behind, and

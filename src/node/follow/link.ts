@@ -5,7 +5,7 @@ import { RecentPeak } from '../../common/timing/recent-peak.ts';
 /*
  * Sizes the pages of one peer's journal, and the time to wait for one, by how long its last pages took.
  *
- * A page should arrive within half a phase timeout, because votes and hellos queue behind it on the same connection.
+ * A page should arrive within half a phase timeout, because votes and heartbeats queue behind it on the same connection.
  * Pages grow to the size that the measured rate allows, and shrink by half at most when one is late. Some pages cannot
  * be made small: a single register may be large. So the timeout follows the slowest recent page.
  * If the estimates are wrong, copying is slower, or a dead peer is noticed later.

@@ -29,7 +29,7 @@ export interface FollowingStore {
   readonly read?: QuorumRead | undefined;
   /** Limits these reads. */
   readonly window?: ReadWindow;
-  /** Returns whether this member has all writes of some openings of the home as decided. */
+  /** Returns whether this member has all writes of some fast accepts of the home as decided. */
   holds(incarnation: number, first: number, last: number): boolean;
 }
 
@@ -144,7 +144,7 @@ export class PeerJournal {
         return false;
       }
       this.#next = (await this.#source({ type: 'pull', after: JOURNAL_END, withProposals: false })).end;
-      // Wait one heartbeat. By then the latest openings are known to be chosen, so that this part can be skipped.
+      // Wait one heartbeat. By then the latest fast accepts are known to be chosen, so that this part can be skipped.
       if (this.#held !== undefined && this.#target.read !== undefined) return false;
     }
     const next = this.#next;
@@ -152,7 +152,7 @@ export class PeerJournal {
     const { rules } = this.#context;
     const { holds } = this.#target;
     if (this.#held !== undefined && !this.#follower.isInPage && rules.mayPassOver(this.#held, next, holds)) {
-      this.#context.reach?.('following: openings passed over');
+      this.#context.reach?.('following: fast accepts passed over');
       this.#follower.moveTo({ commit: next.commit, skip: 0 });
     } else if (this.#follower.commit < next.commit && !(await this.#follower.step())) return false;
     this.#saved.save(this.#follower);

@@ -31,7 +31,7 @@ export async function listenForMembers(connection: NatsConnection, prefix: strin
     const presence = presenceIn(codec, data);
     if (presence?.stage !== 'serving') return;
     const { cluster, member, storeId, epoch } = presence.sender;
-    heard.set(storeId, { prefix, cluster, member, storeId, epoch, members: presence.hello.members });
+    heard.set(storeId, { prefix, cluster, member, storeId, epoch, members: presence.heartbeat.members });
     if (hasEveryone([...heard.values()])) stop();
   });
   await ended.finally(after(LISTEN_MS, stop, () => undefined));

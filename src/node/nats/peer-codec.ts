@@ -2,12 +2,12 @@ import { ENTRIES_MAX, Malformed, UnknownKind } from '../../common/codec/malforme
 import {
   ballot,
   credentials,
+  fastAccept,
+  fastAccepted,
   floor,
-  hello,
+  heartbeat,
   member,
   name,
-  opened,
-  opening,
   refusal,
   reply,
   request,
@@ -42,7 +42,7 @@ import { passedWrite } from './passed-write.ts';
 /** The version that all members read. They use it until all of them support a later one. */
 export const WIRE_VERSION = 6;
 /**
- * A version that is read, but never written. Its messages are a subset of those of version 6. Members of 0.10.0 say hello
+ * A version that is read, but never written. Its messages are a subset of those of version 6. Members of 0.10.0 send heartbeats
  * in it, and use it for more until they have heard all peers. Its presences reveal another cluster, so keep reading those.
  */
 const READ_ONLY_VERSION = 5;
@@ -63,11 +63,11 @@ type Sent = Exclude<PeerMessage, Pulled>;
 
 const awaited = list(member, 'members that are awaited', MEMBERS_MAX);
 
-const forwarders = added(list(member, 'passers of an opening', MEMBERS_MAX));
+const forwarders = added(list(member, 'passers of a fast accept', MEMBERS_MAX));
 const regionReport = struct<RegionReport>({
   region: maybe(token('the name of a region'), 'whether a region has a name'),
-  isLeader: flag('whether a member is in charge'),
-  isOpening: flag('whether a member opens'),
+  isLeader: flag('whether a member is the leader'),
+  isFastPath: flag('whether a member is on the fast path'),
 });
 
 const homeLag = struct<HomeLag>({ tookMs: whole(0, 'a time'), othersMs: whole(0, 'a time') });
@@ -75,12 +75,12 @@ const homeLag = struct<HomeLag>({ tookMs: whole(0, 'a time'), othersMs: whole(0,
 const message = tagged<Sent>('a message', {
   requests: [1, { sender, requests: rest(request) }],
   replies: [2, { sender, replies: rest(reply) }],
-  open: [3, { sender, opening, awaited, forwarders }],
-  opened: [4, { sender, opened }],
+  fastAccept: [3, { sender, fastAccept, awaited, forwarders }],
+  fastAccepted: [4, { sender, fastAccepted }],
   probe: [5, { sender, homeLag: added(homeLag) }],
   charge: [6, { sender, hasWriter: flag('whether the writes are looked after') }],
-  hello: [7, { sender, hello }],
-  welcome: [8, { sender, hello }],
+  heartbeat: [7, { sender, heartbeat }],
+  welcome: [8, { sender, heartbeat }],
   refusal: [9, { sender, refusal }],
   seal: [11, { sender, epoch: whole(1, 'the next epoch') }],
   sealed: [12, { sender, follows: list(follows, 'stores that are followed', MEMBERS_MAX) }],
@@ -88,12 +88,12 @@ const message = tagged<Sent>('a message', {
     13,
     { sender, epoch: struct<Epoch>({ number: whole(0, 'an epoch'), replicas: list(replica, 'members', MEMBERS_MAX) }) },
   ],
-  presence: [10, { sender, hello, stage }],
+  presence: [10, { sender, heartbeat, stage }],
   raise: [14, { sender, ballot: floor }],
   floor: [15, { sender, report: struct<FloorReport>({ floor, commit: whole(0, 'a commit') }) }],
   region: [16, { sender, report: regionReport }],
   pass: [17, { sender, writes: rest(passedWrite) }],
-  vote: [18, { sender, ballot, opened }],
+  vote: [18, { sender, ballot, fastAccepted }],
 });
 
 /** The schemas of one version of the messages. */
@@ -238,14 +238,12 @@ function malformed(what: string): BadInputError {
   );
 }
 
-const HELLO = 'hello';
-
 /**
- * Finds the latest version of the messages that all members of an epoch support. A hello lists the versions of its
+ * Finds the latest version of the messages that all members of an epoch support. A heartbeat lists the versions of its
  * sender, in the part of its subject that names the kind of message, such as `hello-6`.
  */
 export class WireVersions {
-  /** The versions of each other member, as of its last hello. Without a hello, only `WIRE_VERSION` is certain. */
+  /** The versions of each other member, as of its last heartbeat. Without a heartbeat, only `WIRE_VERSION` is certain. */
   readonly #known: Map<MemberId, readonly number[]>;
   #common = WIRE_VERSION;
 
@@ -259,7 +257,7 @@ export class WireVersions {
   }
 
   /**
-   * Records the versions in a hello.
+   * Records the versions in a heartbeat.
    * @param kind the part of its subject that names the kind of message.
    */
   hear(member: MemberId, kind: string): void {
@@ -271,7 +269,14 @@ export class WireVersions {
   }
 }
 
+/** The kinds of message whose token in a subject is not their type. */
+const KINDS: Partial<Record<Received['type'], string>> = {
+  heartbeat: ['hello', ...VERSIONS].join('-'),
+  fastAccept: 'open',
+  fastAccepted: 'opened',
+};
+
 /** Returns the part of a subject that names the kind of message. */
-export function kindOf(type: string): string {
-  return type === HELLO ? [HELLO, ...VERSIONS].join('-') : type;
+export function kindOf(type: Received['type']): string {
+  return KINDS[type] ?? type;
 }

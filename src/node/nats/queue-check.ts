@@ -13,7 +13,7 @@ import { receiveOn } from './connection.ts';
  * from a leaf node that crosses a gateway for another subscriber. A member knows neither the layout nor the versions of
  * the servers behind its own, so it tries.
  *
- * Before each hello it sends a canary to a queue group of all members, which also subscribe to it outside the group.
+ * Before each heartbeat it sends a canary to a queue group of all members, which also subscribe to it outside the group.
  * Whoever gets it through the group publishes a receipt. Receipts of two members for one canary prove the fault. Canaries
  * carry that finding, so a member that restarts knows of it before it is welcomed.
  */
@@ -119,7 +119,7 @@ export class QueueCheck {
 
   #send(kind: 'probe' | 'receipt', payload: Uint8Array | string): void {
     const { connection, member } = this.#options;
-    // If this cannot be sent, neither can the hello, whose failure is reported.
+    // If this cannot be sent, neither can the heartbeat, whose failure is reported.
     send(connection, this.#subjects.queueCheckOf(kind, member), payload);
   }
 }

@@ -44,7 +44,7 @@ export interface NatsTransportOptions {
   readonly onBroken?: OnFailure;
   /** Returns whether NATS is known to deny messages between members. */
   readonly isDenied?: () => boolean;
-  /** Sends a canary before each hello. Undefined for a store without a vote. */
+  /** Sends a canary before each heartbeat. Undefined for a store without a vote. */
   readonly queueCheck?: QueueCheck | undefined;
   readonly tracer?: Tracing;
 }
@@ -65,7 +65,7 @@ interface Manner {
 /** The pause before a denied subscription is tried again. */
 const SUBSCRIBE_AGAIN_MS = 2_000;
 /** The messages that also go to processes whose versions are unknown: learners, strangers and members that just started. */
-const FOR_ANY_VERSION: ReadonlySet<string> = new Set(['presence', 'hello', 'welcome', 'refusal', 'moved']);
+const FOR_ANY_VERSION = new Set<Received['type']>(['presence', 'heartbeat', 'welcome', 'refusal', 'moved']);
 const SESSION = /^[A-Za-z0-9_-]{1,64}$/;
 
 /**
@@ -91,7 +91,7 @@ export class NatsTransport implements Transport {
   readonly #pendingAsks = new Map<string, PendingAsk>();
   readonly #subscriptions = new Map<string, Subscription>();
   readonly #retries = new Set<() => void>();
-  /** The members that use another version, until they send a hello in this one. */
+  /** The members that use another version, until they send a heartbeat in this one. */
   readonly #otherVersions = new Map<MemberId, number>();
   #requests = 0;
   #closed = false;
@@ -235,7 +235,7 @@ export class NatsTransport implements Transport {
 
   #publish(subject: string, message: Received, manner: Manner = {}): void {
     if (this.#closed || !this.#connected.isUp) return;
-    if (message.type === 'hello') this.#options.queueCheck?.sendCanary(this.#others);
+    if (message.type === 'heartbeat') this.#options.queueCheck?.sendCanary(this.#others);
     const bytesMax = this.payloadBytesMax;
     const failure = this.#send(subject, message, manner, bytesMax);
     if (failure === undefined) return;
@@ -318,7 +318,7 @@ export class NatsTransport implements Transport {
       if (message.type === 'pull') return message;
       assertSpeaksFor(from, message);
       if (this.#options.tracer?.isOn) this.#options.tracer.onReceived(from, message);
-      if (message.type === 'hello') {
+      if (message.type === 'heartbeat') {
         this.#otherVersions.delete(from);
         this.#versions.hear(from, this.#subjects.kindIn(subject));
       }
@@ -345,7 +345,7 @@ export class NatsTransport implements Transport {
  * @throws BadInputError for a message in the name of another member.
  */
 function assertSpeaksFor(member: MemberId, message: PeerMessage): void {
-  const claimed = 'hello' in message ? [message.sender, message.hello.credentials] : [message.sender];
+  const claimed = 'heartbeat' in message ? [message.sender, message.heartbeat.credentials] : [message.sender];
   const forged = claimed.find((credentials) => credentials.member !== member);
   if (forged === undefined) return;
   throw new BadInputError(

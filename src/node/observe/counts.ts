@@ -68,7 +68,7 @@ export class EventCounts {
   };
 
   metrics(): Metric[] {
-    const { opening, round } = this.#results;
+    const { opening: fastAccept, round } = this.#results;
     const batches = Object.entries(this.#batches).map(
       ([kind, histogram]): MetricSample => [{ kind }, { histogram, factor: 1 }],
     );
@@ -84,7 +84,7 @@ export class EventCounts {
     const commitRegisters = { histogram: this.#commitRegisters, factor: 1 };
     return [
       metric('counter', 'stele_decided_total', 'Registers that this member got decided.', [
-        [{ way: 'opening' }, opening.won],
+        [{ way: 'opening' }, fastAccept.won],
         [{ way: 'round' }, round.won],
       ]),
       metric('counter', 'stele_rounds_total', 'Rounds of single registers that this member finished.', rounds),

@@ -2,7 +2,7 @@ import { decodeChoice } from '../../common/formats/epoch.ts';
 import type { BallotText, RecordedMessage, RecordedRegister } from '../../common/formats/recording.ts';
 import type { PeerMessage } from '../../common/ports.ts';
 import { type Ballot, FIRST_ROUND, formatBallot, NO_BALLOT, sameBallot } from '../../protocol/ballot.ts';
-import type { Opened, Opening, Reply, Request, Write } from '../../protocol/messages.ts';
+import type { FastAccept, FastAccepted, Reply, Request, Write } from '../../protocol/messages.ts';
 import { type Accepted, type Change, choosesMembers, isFloorRegister, type Proposal } from '../../protocol/register.ts';
 
 /** The most characters of a value that a recording keeps. */
@@ -107,16 +107,16 @@ function heldFields(accepted: Accepted | null): RecordedMessage['fields'] {
   return { accepted: formatBallot(accepted.ballot), operation: accepted.proposal.opId };
 }
 
-/** The number of openings that it remembers. */
-const OPENINGS_MAX = 256;
+/** The number of fast accepts that it remembers. */
+const FAST_ACCEPTS_MAX = 256;
 
 /**
- * Describes messages between members for a recording, once for each sampled register in them. The answer to an
- * opening names only the registers that it refuses, so this remembers recent openings with sampled registers.
+ * Describes messages between members for a recording, once for each sampled register in them. The answer to a
+ * fast accept names only the registers that it refuses, so this remembers recent fast accepts with sampled registers.
  */
 export class Describer {
   readonly #wants: Wants;
-  readonly #openings = new Map<number, Pick<Opening, 'ballot' | 'writes'>>();
+  readonly #fastAccepts = new Map<number, Pick<FastAccept, 'ballot' | 'writes'>>();
 
   constructor(wants: Wants) {
     this.#wants = wants;
@@ -128,21 +128,21 @@ export class Describer {
         return about.requests.filter(({ name }) => this.#wants(name)).map(recordedRequest);
       case 'replies':
         return about.replies.filter(({ name }) => this.#wants(name)).map(recordedReply);
-      case 'open':
-        return this.#describeOpening(about.opening);
-      case 'opened':
+      case 'fastAccept':
+        return this.#describeFastAccept(about.fastAccept);
+      case 'fastAccepted':
       case 'vote':
-        return this.#describeOpened(about.opened);
+        return this.#describeFastAccepted(about.fastAccepted);
       default:
         return [];
     }
   }
 
-  /** Describes an opening. It asks to accept its writes, and reports earlier ones that were chosen. */
-  #describeOpening({ ballot, number, writes, chosen }: Opening): RecordedMessage[] {
+  /** Describes a fast accept. It asks to accept its writes, and reports earlier ones that were chosen. */
+  #describeFastAccept({ ballot, number, writes, chosen }: FastAccept): RecordedMessage[] {
     const news = chosen.flatMap((earlier) => {
       const fields = { ballot: formatBallot(ballot), opening: earlier };
-      const told = this.#openings.get(earlier)?.writes ?? [];
+      const told = this.#fastAccepts.get(earlier)?.writes ?? [];
       return told.map(({ name, proposal }) => message('decide', name, ballot, proposal, fields));
     });
     const wanted = writes.filter(({ name }) => this.#wants(name));
@@ -154,10 +154,10 @@ export class Describer {
     return [...wanted.map(asked), ...news];
   }
 
-  #describeOpened({ number, refusals }: Opened): RecordedMessage[] {
-    const opening = this.#openings.get(number);
-    if (opening === undefined) return [];
-    const { ballot, writes } = opening;
+  #describeFastAccepted({ number, refusals }: FastAccepted): RecordedMessage[] {
+    const fastAccept = this.#fastAccepts.get(number);
+    if (fastAccept === undefined) return [];
+    const { ballot, writes } = fastAccept;
     const fields = { ballot: formatBallot(ballot), opening: number };
     return writes.map(({ name, proposal }) => {
       const refusal = refusals.find((one) => one.name === name);
@@ -165,11 +165,11 @@ export class Describer {
     });
   }
 
-  #remember(number: number, opening: Pick<Opening, 'ballot' | 'writes'>): void {
+  #remember(number: number, fastAccept: Pick<FastAccept, 'ballot' | 'writes'>): void {
     // Deleting it first makes it the latest.
-    this.#openings.delete(number);
-    this.#openings.set(number, opening);
-    const [oldest] = this.#openings.keys();
-    if (this.#openings.size > OPENINGS_MAX && oldest !== undefined) this.#openings.delete(oldest);
+    this.#fastAccepts.delete(number);
+    this.#fastAccepts.set(number, fastAccept);
+    const [oldest] = this.#fastAccepts.keys();
+    if (this.#fastAccepts.size > FAST_ACCEPTS_MAX && oldest !== undefined) this.#fastAccepts.delete(oldest);
   }
 }

@@ -10,7 +10,7 @@ const SLOW_MS = 100;
 const QUICK_MS = 50;
 const IN_A_ROW = 3;
 const LASTING_MS = 3_000;
-/** A member is outpaced by peers this many times as quick: they finish an opening and two phases before its vote. */
+/** A member is outpaced by peers this many times as quick: they finish a fast accept and two phases before its vote. */
 export const OUTPACED_FACTOR = 3;
 
 /** The speed of a disk that does answer. For one that hangs, see `DiskWatch`. */
@@ -18,7 +18,7 @@ export class DiskSpeed {
   #slowMs = 0;
   /** The latest saves that contradict the verdict. */
   #against: { saves: number; readonly sinceMs: number } | undefined;
-  #outpacedOpenings = 0;
+  #outpacedFastAccepts = 0;
 
   /** The time of the latest slow save while the disk is slow; otherwise 0. */
   get slowMs(): number {
@@ -32,7 +32,7 @@ export class DiskSpeed {
 
   /** Whether a majority of the others kept saving long before this disk did. It holds until the disk is quick again. */
   get isOutpaced(): boolean {
-    return this.#outpacedOpenings >= IN_A_ROW;
+    return this.#outpacedFastAccepts >= IN_A_ROW;
   }
 
   noteSave(startedMs: number, endedMs: number): void {
@@ -43,15 +43,15 @@ export class DiskSpeed {
       this.#against ??= { saves: 0, sinceMs: startedMs };
       this.#against.saves += 1;
       if (this.#against.saves < IN_A_ROW || endedMs - this.#against.sinceMs < LASTING_MS) return;
-      this.#outpacedOpenings = 0;
+      this.#outpacedFastAccepts = 0;
     }
     this.#against = undefined;
     this.#slowMs = isSlow ? tookMs : 0;
   }
 
-  /** @param othersMs the time in which a majority without this member accepted an opening; infinite if none did. */
-  noteOpening(othersMs: number): void {
+  /** @param othersMs the time in which a majority without this member accepted a fast accept; infinite if none did. */
+  noteFastAccept(othersMs: number): void {
     if (this.#slowMs === 0 || this.isOutpaced) return;
-    this.#outpacedOpenings = OUTPACED_FACTOR * othersMs < this.#slowMs ? this.#outpacedOpenings + 1 : 0;
+    this.#outpacedFastAccepts = OUTPACED_FACTOR * othersMs < this.#slowMs ? this.#outpacedFastAccepts + 1 : 0;
   }
 }

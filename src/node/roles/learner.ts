@@ -1,12 +1,12 @@
 import { type Ballot, type MemberId, sameBallot } from '../../protocol/ballot.ts';
-import { HeldOpenings, type Learned, type OpeningLearner } from '../../protocol/learner.ts';
-import type { Decide, Opened, Opening, Reply } from '../../protocol/messages.ts';
+import { type FastAcceptLearner, HeldFastAccepts, type Learned } from '../../protocol/learner.ts';
+import type { Decide, FastAccept, FastAccepted, Reply } from '../../protocol/messages.ts';
 import { type Decision, isOfEpochs } from '../../protocol/register.ts';
 import type { MemberContext } from './context.ts';
 import type { DecisionCache } from './decision-cache.ts';
 import type { Tasks } from './proposer/tasks.ts';
 
-/** Far more openings than are ever in flight. */
+/** Far more fast accepts than are ever in flight. */
 const COUNTED_MAX = 128;
 
 /** The parts of a member that wait for decisions. */
@@ -22,18 +22,18 @@ export interface Awaiting {
  * and marks registers as decided in the store.
  */
 export class Learner {
-  /** The openings whose decisions are all in this member's store. */
-  readonly held = new HeldOpenings();
+  /** The fast accepts whose decisions are all in this member's store. */
+  readonly held = new HeldFastAccepts();
   readonly #context: MemberContext;
   readonly #decisions: DecisionCache;
-  readonly #openings: OpeningLearner;
-  /** The openings whose votes this member has counted, until their sender reports them as chosen. */
-  readonly #counted: (Pick<Opening, 'ballot' | 'number'> & Pick<Learned, 'decides'>)[] = [];
+  readonly #fastAccepts: FastAcceptLearner;
+  /** The fast accepts whose votes this member has counted, until their sender reports them as chosen. */
+  readonly #counted: (Pick<FastAccept, 'ballot' | 'number'> & Pick<Learned, 'decides'>)[] = [];
   #awaiting: Awaiting | undefined;
 
   constructor(context: MemberContext, decisions: DecisionCache) {
     this.#context = context;
-    this.#openings = context.rules.newLearner();
+    this.#fastAccepts = context.rules.newLearner();
     this.#decisions = decisions;
   }
 
@@ -54,37 +54,37 @@ export class Learner {
     }
   }
 
-  onOpening(opening: Opening): void {
-    this.#openings.onOpening(opening);
+  onFastAccept(fastAccept: FastAccept): void {
+    this.#fastAccepts.onFastAccept(fastAccept);
   }
 
   /**
-   * Records that this member's acceptor has saved its votes on an opening.
-   * @returns whether all writes of the opening are saved here, and known to be chosen.
+   * Records that this member's acceptor has saved its votes on a fast accept.
+   * @returns whether all writes of the fast accept are saved here, and known to be chosen.
    */
-  onSaved(opening: Opening, replies: readonly Reply[]): boolean {
-    const learned = this.#openings.onSaved(opening, replies);
-    const isHeld = this.#context.rules.isHeld(opening.writes.length, learned.markDecided.length);
-    if (isHeld) this.held.add(opening.ballot, opening.number);
+  onSaved(fastAccept: FastAccept, replies: readonly Reply[]): boolean {
+    const learned = this.#fastAccepts.onSaved(fastAccept, replies);
+    const isHeld = this.#context.rules.isHeld(fastAccept.writes.length, learned.markDecided.length);
+    if (isHeld) this.held.add(fastAccept.ballot, fastAccept.number);
     this.#apply(learned);
     return isHeld;
   }
 
-  /** Learns from the sender of an opening which of its earlier openings were chosen. */
-  onChosenNotice(opening: Opening): void {
-    for (const number of opening.chosen) {
-      const learned = this.#openings.onChosen(opening, number);
-      const at = this.#counted.findIndex((one) => one.number === number && sameBallot(one.ballot, opening.ballot));
+  /** Learns from the sender of a fast accept which of its earlier fast accepts were chosen. */
+  onChosenNotice(fastAccept: FastAccept): void {
+    for (const number of fastAccept.chosen) {
+      const learned = this.#fastAccepts.onChosen(fastAccept, number);
+      const at = this.#counted.findIndex((one) => one.number === number && sameBallot(one.ballot, fastAccept.ballot));
       const [counted] = at < 0 ? [] : this.#counted.splice(at, 1);
       this.#context.announcer?.onTold(learned.decides.length > 0 ? learned.decides : (counted?.decides ?? []));
-      this.#onChosen(opening.ballot, number, learned);
+      this.#onChosen(fastAccept.ballot, number, learned);
     }
   }
 
-  /** Counts the saved vote of a member, which may be this one, on an opening that carries writes of this member. */
-  onVote(ballot: Ballot, from: MemberId, opened: Opened): void {
-    const { number } = opened;
-    const learned = this.#openings.onVote({ ballot }, from, opened, this.#context.members);
+  /** Counts the saved vote of a member, which may be this one, on a fast accept that carries writes of this member. */
+  onVote(ballot: Ballot, from: MemberId, fastAccepted: FastAccepted): void {
+    const { number } = fastAccepted;
+    const learned = this.#fastAccepts.onVote({ ballot }, from, fastAccepted, this.#context.members);
     const { decides } = learned;
     if (decides.length > 0 && this.#counted.push({ ballot, number, decides }) > COUNTED_MAX) this.#counted.shift();
     this.#context.announcer?.onFound(decides);
@@ -96,9 +96,9 @@ export class Learner {
     this.#apply(learned);
   }
 
-  /** Records that this member, as the proposer, got all writes of an opening chosen. */
-  onOwnChosen({ ballot, number, writes }: Opening): void {
-    const names = this.#openings.onOwnChosen({ ballot }, number);
+  /** Records that this member, as the proposer, got all writes of a fast accept chosen. */
+  onOwnChosen({ ballot, number, writes }: FastAccept): void {
+    const names = this.#fastAccepts.onOwnChosen({ ballot }, number);
     if (this.#context.rules.isHeld(writes.length, names.length)) this.held.add(ballot, number);
     this.#markDecided(names);
   }

@@ -5,7 +5,7 @@ import type { Child } from './child.ts';
 export interface MemberInput {
   readonly emit: Emit;
   readonly drainTimeoutMs: number;
-  /** The machines of the acceptor, of who is the leader, and of changes of members. */
+  /** The machines of the acceptor, of leadership, and of changes of members. */
   readonly children: readonly Child[];
 }
 

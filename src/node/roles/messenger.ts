@@ -1,10 +1,10 @@
 import type { MemberId } from '../../protocol/ballot.ts';
-import type { Decide, Opened, Opening, Reply, Request, Write } from '../../protocol/messages.ts';
+import type { Decide, FastAccept, FastAccepted, Reply, Request, Write } from '../../protocol/messages.ts';
 import { majority } from '../../protocol/quorum.ts';
 import type { Acceptor } from './acceptor/acceptor.ts';
 import { askPeer, askPeers } from './ask-peers.ts';
 import type { Hearing, MemberContext } from './context.ts';
-import { batchBytesMaxOf, fittingOpened } from './message-limits.ts';
+import { batchBytesMaxOf, fittingFastAccepted } from './message-limits.ts';
 import { Sentinels } from './sentinels.ts';
 
 type OnReplies = (from: MemberId, replies: readonly Reply[]) => void;
@@ -56,30 +56,32 @@ export class Messenger {
   }
 
   /**
-   * Asks all members at the same time to accept an opening.
+   * Asks all members at the same time to accept a fast accept.
    * @param lastQuorum the members that should answer at once; all members if empty.
    * @param onSaved called once this member's acceptor has saved its vote, even after listening has stopped.
    * @returns a function that stops listening for answers.
    */
-  askOpening(
-    opening: Opening,
+  askFastAccept(
+    fastAccept: FastAccept,
     lastQuorum: readonly MemberId[],
-    onOpened: (from: MemberId, opened: Opened) => void,
+    onFastAccepted: (from: MemberId, fastAccepted: FastAccepted) => void,
     onSaved: () => void,
   ): () => void {
     const { self, rules, emit, transport, credentials } = this.#context;
-    emit({ type: 'opening', opening });
+    emit({ type: 'opening', opening: fastAccept });
     const forwarders = this.#forwarders.size === 0 ? undefined : [...this.#forwarders.keys()];
     const awaited = rules.awaitedFor(lastQuorum, forwarders ?? []);
-    const question = { type: 'open', sender: credentials(), opening, awaited, forwarders } as const;
-    const stop = askPeers(transport, this.#peers, question, ({ sender, opened }) => onOpened(sender.member, opened));
+    const question = { type: 'fastAccept', sender: credentials(), fastAccept, awaited, forwarders } as const;
+    const stop = askPeers(transport, this.#peers, question, ({ sender, fastAccepted }) =>
+      onFastAccepted(sender.member, fastAccepted),
+    );
     let listening = true;
     // The NATS library writes to its socket in a microtask. Let that write go first, since peers take longer to answer.
     void Promise.resolve().then(() =>
-      this.#acceptor.askOpening(self, opening, (opened) => {
+      this.#acceptor.askFastAccept(self, fastAccept, (fastAccepted) => {
         onSaved();
-        if (forwarders !== undefined) this.shareVote(opening, opened, forwarders);
-        if (listening) onOpened(self, opened);
+        if (forwarders !== undefined) this.shareVote(fastAccept, fastAccepted, forwarders);
+        if (listening) onFastAccepted(self, fastAccepted);
       }),
     );
     return () => {
@@ -88,17 +90,17 @@ export class Messenger {
     };
   }
 
-  /** Sends this member's saved vote on an opening to the other forwarders, if they need it. */
-  shareVote({ ballot }: Opening, opened: Opened, forwarders: readonly MemberId[]): void {
+  /** Sends this member's saved vote on a fast accept to the other forwarders, if they need it. */
+  shareVote({ ballot }: FastAccept, fastAccepted: FastAccepted, forwarders: readonly MemberId[]): void {
     const { self, rules, members, settings, transport, credentials } = this.#context;
     if (!rules.sharesVote(self, { ballot }, members)) return;
-    const fitting = fittingOpened(opened, ballot, batchBytesMaxOf(settings, transport));
-    const vote = { type: 'vote', sender: credentials(), ballot, opened: fitting } as const;
+    const fitting = fittingFastAccepted(fastAccepted, ballot, batchBytesMaxOf(settings, transport));
+    const vote = { type: 'vote', sender: credentials(), ballot, fastAccepted: fitting } as const;
     for (const learner of forwarders) if (learner !== self) transport.tell(vote, learner);
   }
 
   /**
-   * Names a member as a forwarder in this member's openings.
+   * Names a member as a forwarder in this member's fast accepts.
    * @returns a function that takes that back.
    */
   addForwarder(member: MemberId): () => void {
@@ -112,7 +114,7 @@ export class Messenger {
   }
 
   /**
-   * Passes writes to the member that opens.
+   * Passes writes to the member that fast-proposes.
    * @param onReplies gets earlier decisions, and an empty list if that member declines some or is not there.
    * @returns a function that stops listening for replies.
    */
@@ -129,9 +131,9 @@ export class Messenger {
     );
   }
 
-  /** Reports to the other members which openings were chosen. */
-  sendChosenNotice(opening: Opening): void {
-    this.#context.transport.tell({ type: 'open', sender: this.#context.credentials(), opening, awaited: [] });
+  /** Reports to the other members which fast accepts were chosen. */
+  sendChosenNotice(fastAccept: FastAccept): void {
+    this.#context.transport.tell({ type: 'fastAccept', sender: this.#context.credentials(), fastAccept, awaited: [] });
   }
 
   /** Reports decisions to all members, this member's own acceptor included. */

@@ -6,11 +6,11 @@ import type { Requests } from './requests.ts';
 export interface PassedWritesParts {
   readonly requests: Pick<Requests, 'writePassed'>;
   readonly messenger: Pick<Messenger, 'addForwarder'>;
-  readonly regions: { readonly isOpening: boolean };
+  readonly regions: { readonly isFastPath: boolean };
 }
 
 /**
- * Carries out the writes that another member has passed to this one: see `Forwarder`. All openings name that member as a
+ * Carries out the writes that another member has passed to this one: see `Forwarder`. All fast accepts name that member as a
  * forwarder meanwhile.
  * @param respond gets the decisions that the sender may have missed, once all writes are over. If some were refused it
  * also gets an empty list, which tells the sender to propose them itself.
@@ -21,7 +21,7 @@ export function takePassedWrites(
   writes: readonly Write[],
   respond: (replies: readonly DecidedReply[]) => void,
 ): void {
-  if (!regions.isOpening || writes.length === 0) {
+  if (!regions.isFastPath || writes.length === 0) {
     respond([]);
     return;
   }
@@ -36,7 +36,7 @@ export function takePassedWrites(
   };
   for (const { name, proposal } of writes) {
     requests.writePassed(name, proposal, (result) => {
-      // After `unknown` the opening goes on, and its votes still reach the sender.
+      // After `unknown` the fast accept goes on, and its votes still reach the sender.
       if (result === undefined || !('decision' in result)) isDeclined ||= result?.outcome !== 'unknown';
       // If this member has just got that very proposal chosen, it tells all members, and the value need not travel again.
       else if (result.decision.proposal !== proposal)

@@ -34,7 +34,7 @@ const ELECTION_LENGTH_MAX = 200;
 const ABORT_NAMES: readonly unknown[] = ['AbortError', 'CanceledError'];
 
 /**
- * Campaigns for an election, also through outages, and runs the work whenever this process leads. If the term is lost,
+ * Campaigns in an election, also through outages, and runs the work whenever this process leads. If the term is lost,
  * the work's signal aborts; once the work has ended, its result or error is dropped and the campaign goes on. If the
  * work returns or throws by itself, this resigns and does the same.
  *

@@ -1,4 +1,4 @@
-import { epochOfCarryover } from '../../protocol/register.ts';
+import { epochOfTransfer } from '../../protocol/register.ts';
 import { type Retirement, Retirements } from '../../protocol/retirement.ts';
 import type { Database } from '../sqlite/database.ts';
 import { RECORD, readRecord, sqlToWrite } from './records.ts';
@@ -37,13 +37,11 @@ export class AppliedRules extends Retirements {
   }
 
   /**
-   * Returns whether a register is erased, or will be. A carryover has copies of clients' values, so a store with rules
+   * Returns whether a register is erased, or will be. A state transfer has copies of clients' values, so a store with rules
    * erases it once it has entered that epoch. Only members of the epoch before ask for it, and they ask each other.
    */
   isErasable(name: string): boolean {
-    return (
-      this.covers(name) || (this.entries > 0 && (epochOfCarryover(name) ?? Number.POSITIVE_INFINITY) <= this.epoch)
-    );
+    return this.covers(name) || (this.entries > 0 && (epochOfTransfer(name) ?? Number.POSITIVE_INFINITY) <= this.epoch);
   }
 
   /** The number of an entry after which marks have moved, but no rule is new. */

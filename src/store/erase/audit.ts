@@ -1,4 +1,4 @@
-import { epochOfCarryover, isOfSystem, isRetirementEntry, type RegisterState } from '../../protocol/register.ts';
+import { epochOfTransfer, isOfSystem, isRetirementEntry, type RegisterState } from '../../protocol/register.ts';
 import { Retirements } from '../../protocol/retirement.ts';
 import { applyAmong } from '../../protocol/retirement-log.ts';
 import { damaged } from '../failures.ts';
@@ -47,7 +47,7 @@ export class ErasureAudit {
     const rules = new Retirements();
     applyAmong(rules, this.#entries);
     requireRules(progress, rules.entries, this.#file);
-    const lost = this.#halfErased.find((name) => !rules.covers(name) && epochOfCarryover(name) === undefined);
+    const lost = this.#halfErased.find((name) => !rules.covers(name) && epochOfTransfer(name) === undefined);
     if (lost !== undefined)
       throw damaged(`${this.#file} has erased the value of register ${lost}, which is not retired.`);
     if (this.#registers === registers) return;

@@ -1,5 +1,5 @@
 import { numberIn } from '../../protocol/marks.ts';
-import { epochOfCarryover, isOfSystem, isRetirementEntry } from '../../protocol/register.ts';
+import { epochOfTransfer, isOfSystem, isRetirementEntry } from '../../protocol/register.ts';
 import type { AppliedRules } from './applied-rules.ts';
 
 /** The most marks to keep a name for. */
@@ -23,8 +23,8 @@ export class NextToExpire {
   readonly #first = new Map<string, ExpiringName>();
   /** The earliest time below the marks beyond `MARKS_MAX`. A number there counts as a time that every mark has passed. */
   #othersMs = Number.POSITIVE_INFINITY;
-  /** Whether the set has a part of a carryover, which the next epoch makes erasable. */
-  #hasCarryover = false;
+  /** Whether the set has a part of a state transfer, which the next epoch makes erasable. */
+  #hasTransferredState = false;
   #isEmpty = true;
 
   constructor(rules: AppliedRules) {
@@ -47,7 +47,7 @@ export class NextToExpire {
       all.#isEmpty = false;
       all.#entries = Math.min(all.#entries, set.#entries);
       all.#othersMs = Math.min(all.#othersMs, set.#othersMs);
-      all.#hasCarryover ||= set.#hasCarryover;
+      all.#hasTransferredState ||= set.#hasTransferredState;
       for (const [mark, expiring] of set.#first) all.#note(mark, expiring);
     }
     return all;
@@ -66,7 +66,8 @@ export class NextToExpire {
   get mayHaveRetired(): boolean {
     if (this.#isEmpty) return false;
     const rules = this.#rules;
-    if (this.#entries < rules.lastNewEntry || this.#othersMs < rules.latestMarkMs || this.#hasCarryover) return true;
+    if (this.#entries < rules.lastNewEntry || this.#othersMs < rules.latestMarkMs || this.#hasTransferredState)
+      return true;
     return [...this.#first.values()].some(({ name }) => rules.covers(name));
   }
 
@@ -81,7 +82,7 @@ export class NextToExpire {
     if (rules.isErasable(name)) return false;
     this.#isEmpty &&= isRetirementEntry(name);
     if (isOfSystem(name)) {
-      this.#hasCarryover ||= epochOfCarryover(name) !== undefined;
+      this.#hasTransferredState ||= epochOfTransfer(name) !== undefined;
       return true;
     }
     for (let dot = name.indexOf('.'); dot !== -1; ) {

@@ -29,7 +29,7 @@ export interface Pass extends CommitRange {
 export interface Progress extends Erasure {
   /** The number of entries whose rules may have erased something. */
   readonly usedEntries: number;
-  /** The last epoch whose carryover is erased; none if absent. */
+  /** The last epoch whose transferred state is erased; none if absent. */
   readonly erasedEpoch?: number;
   readonly pass: Pass | null;
   /** The commits that the pass has changed. Other parts of the files may still have their registers. */

@@ -85,7 +85,7 @@ test('a backup has the rules that arrive while it is taken, in a format that ear
   expect(await restored(file)).toEqual({ registers: 1, names: ['a.1'], retired: ['b', 'c'] });
 });
 
-test('planted mistake: a backup without its rules is refused', async () => {
+test('seeded bug: a backup without its rules is refused', async () => {
   const file = await fileOf(new JournalFollower(await retiringSource(), { withProposals: true }).pages());
   await expect(summaryOf(file)).rejects.toThrow('lacks the rules that retire them');
 });

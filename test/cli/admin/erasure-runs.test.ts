@@ -37,8 +37,8 @@ function setAll(world: ErasureWorld, reach: Reach): void {
   for (const process of PROCESSES) world.reach.set(process, reach);
 }
 
-/** Judges the verdict after each event by what the stream holds, and once more when all is well again. */
-async function judge(seed: number, isForgetful = false): Promise<string[]> {
+/** Checks the verdict after each event by what the stream holds, and once more when all is well again. */
+async function check(seed: number, isForgetful = false): Promise<string[]> {
   const [dice, world] = [new Dice(seed), new ErasureWorld(isForgetful)];
   const createdAt = dice.pick([0, 0, 5, STEPS]);
   const verdicts: string[] = [];
@@ -65,13 +65,13 @@ test('the verdict is never yes while the stream has a value, and is settled once
   timeout: ALL_SEEDS_MS,
 }, async () => {
   const verdicts = new Set<string>();
-  for (const seed of seedsOf(30)) for (const verdict of await judge(seed)) verdicts.add(verdict);
+  for (const seed of seedsOf(30)) for (const verdict of await check(seed)) verdicts.add(verdict);
   expect(verdicts).toEqual(new Set(['yes', 'no', 'unknown']));
 });
 
 test('the runs find members that take "no responders" for no stream', async () => {
-  const judgeAll = async () => {
-    for (const seed of seedsOf(30)) await judge(seed, true);
+  const checkAll = async () => {
+    for (const seed of seedsOf(30)) await check(seed, true);
   };
-  await expect(judgeAll()).rejects.toThrow('falsely reassured');
+  await expect(checkAll()).rejects.toThrow('falsely reassured');
 });

@@ -1,8 +1,16 @@
 import fc from 'fast-check';
 import type { PeerMessage } from '../../../src/common/ports.ts';
 import type { Ballot } from '../../../src/protocol/ballot.ts';
-import type { Credentials, Hello } from '../../../src/protocol/membership.ts';
-import type { DecidedReply, Opened, Opening, Rejected, Reply, Request, Write } from '../../../src/protocol/messages.ts';
+import type { Credentials, Heartbeat } from '../../../src/protocol/membership.ts';
+import type {
+  DecidedReply,
+  FastAccept,
+  FastAccepted,
+  Rejected,
+  Reply,
+  Request,
+  Write,
+} from '../../../src/protocol/messages.ts';
 import type { Accepted, Proposal } from '../../../src/protocol/register.ts';
 
 const member = fc.stringMatching(/^[A-Za-z0-9_-]{1,32}$/);
@@ -41,7 +49,7 @@ const credentials: fc.Arbitrary<Credentials> = fc.record({
   session: token,
   commits: whole(0),
 });
-const hello: fc.Arbitrary<Hello> = fc.record({
+const heartbeat: fc.Arbitrary<Heartbeat> = fc.record({
   credentials,
   members: fc.array(member, { maxLength: 9 }),
   enrolled: fc.boolean(),
@@ -74,31 +82,34 @@ const reply: fc.Arbitrary<Reply> = fc.oneof(
 );
 
 const write: fc.Arbitrary<Write> = fc.record({ name, proposal });
-const opening: fc.Arbitrary<Opening> = fc.record({
+const fastAccept: fc.Arbitrary<FastAccept> = fc.record({
   ballot: fc.record({ round: fc.constant(0), member: member, incarnation: whole(1) }),
   number: whole(1),
   writes: fc.array(write),
   chosen: fc.array(whole(1)),
 });
-const opened: fc.Arbitrary<Opened> = fc.record({ number: whole(1), refusals: fc.array(fc.oneof(rejected, decided)) });
+const fastAccepted: fc.Arbitrary<FastAccepted> = fc.record({
+  number: whole(1),
+  refusals: fc.array(fc.oneof(rejected, decided)),
+});
 
 /** One that cannot be cut. */
 export const anyBatchMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
   fc.record({
-    type: fc.constant('open' as const),
+    type: fc.constant('fastAccept' as const),
     sender: credentials,
-    opening,
+    fastAccept,
     awaited: fc.array(member, { maxLength: 9 }),
   }),
   fc.record({
-    type: fc.constant('open' as const),
+    type: fc.constant('fastAccept' as const),
     sender: credentials,
-    opening,
+    fastAccept,
     awaited: fc.constant([]),
     forwarders: fc.array(member, { maxLength: 9 }),
   }),
-  fc.record({ type: fc.constant('opened' as const), sender: credentials, opened }),
-  fc.record({ type: fc.constant('vote' as const), sender: credentials, ballot, opened }),
+  fc.record({ type: fc.constant('fastAccepted' as const), sender: credentials, fastAccepted }),
+  fc.record({ type: fc.constant('vote' as const), sender: credentials, ballot, fastAccepted }),
 );
 
 /** Any message that a member may send. */
@@ -117,7 +128,7 @@ export const anyPeerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
   fc.record({
     type: fc.constant('region' as const),
     sender: credentials,
-    report: fc.record({ region: fc.option(token), isLeader: fc.boolean(), isOpening: fc.boolean() }),
+    report: fc.record({ region: fc.option(token), isLeader: fc.boolean(), isFastPath: fc.boolean() }),
   }),
   fc.record({
     type: fc.constant('pulled' as const),
@@ -126,8 +137,8 @@ export const anyPeerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
     registers: fc.array(fc.record({ name, accepted: maybeAccepted, decided: fc.boolean() })),
   }),
   fc.record({ type: fc.constant('charge' as const), sender: credentials, hasWriter: fc.boolean() }),
-  fc.record({ type: fc.constant('hello' as const), sender: credentials, hello }),
-  fc.record({ type: fc.constant('welcome' as const), sender: credentials, hello }),
+  fc.record({ type: fc.constant('heartbeat' as const), sender: credentials, heartbeat }),
+  fc.record({ type: fc.constant('welcome' as const), sender: credentials, heartbeat }),
   fc.record({
     type: fc.constant('refusal' as const),
     sender: credentials,
@@ -144,7 +155,7 @@ export const anyPeerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
   fc.record({
     type: fc.constant('presence' as const),
     sender: credentials,
-    hello,
+    heartbeat,
     stage: fc.constantFrom('joining' as const, 'serving' as const, 'left' as const),
   }),
 );

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { ENTRIES_MAX } from '../../../src/common/codec/malformed.ts';
 import { BadInputError } from '../../../src/common/contract/errors.ts';
 import type { PeerMessage } from '../../../src/common/ports.ts';
-import type { Hello } from '../../../src/protocol/membership.ts';
+import type { Heartbeat } from '../../../src/protocol/membership.ts';
 import { anyPeerMessage } from './arbitraries.ts';
 import { type Crafted, craft, decode, numberOf, payloadOf, problemsIn, record, SENDER } from './support.ts';
 
@@ -97,18 +97,22 @@ describe('garbage between members', () => {
 
   // One accept of register a by operation o, of value v, at ballot 0/n1/1.
   const accept: Crafted = { type: 1, numbers: [2, 0, 0, 1, 1], texts: ['a', 'n1', 'o'], values: 'v' };
-  // One opening, the first, of that write.
-  const open: Crafted = { type: 3, numbers: [0, 0, 1, 1, 1, 1, 0, 0], texts: ['n1', 'a', 'o'], values: 'v' };
+  // One fast accept, the first, of that write.
+  const fastAccept: Crafted = { type: 3, numbers: [0, 0, 1, 1, 1, 1, 0, 0], texts: ['n1', 'a', 'o'], values: 'v' };
   const query: Crafted = { type: 1, numbers: [3], texts: ['a'] };
-  const hello: Crafted = { type: 7, numbers: [1, 1, 0, 1, 1, 1, 1], texts: ['c', 'n1', 's', 'x', 'n1', 'n2', 's2'] };
+  const heartbeat: Crafted = {
+    type: 7,
+    numbers: [1, 1, 0, 1, 1, 1, 1],
+    texts: ['c', 'n1', 's', 'x', 'n1', 'n2', 's2'],
+  };
 
-  const HELLO: Hello = {
+  const HEARTBEAT: Heartbeat = {
     credentials: SENDER,
     members: ['n1'],
     enrolled: true,
     remembers: [{ member: 'n2', storeId: 's2', enrolled: true }],
   };
-  const presence: Crafted = { ...hello, type: 10, numbers: [1, 1, 0, 1, 1, 1, 1, 2] };
+  const presence: Crafted = { ...heartbeat, type: 10, numbers: [1, 1, 0, 1, 1, 1, 1, 2] };
 
   test('is told from good messages that differ in the bad part alone', () => {
     const proposal = { opId: 'o', value: new Uint8Array(Buffer.from('v')) };
@@ -116,21 +120,26 @@ describe('garbage between members', () => {
     const good: [Crafted, PeerMessage][] = [
       [accept, { type: 'requests', sender: SENDER, requests: [{ type: 'accept', name: 'a', ballot, proposal }] }],
       [
-        open,
+        fastAccept,
         {
-          type: 'open',
+          type: 'fastAccept',
           sender: SENDER,
-          opening: { ballot, number: 1, writes: [{ name: 'a', proposal }], chosen: [] },
+          fastAccept: { ballot, number: 1, writes: [{ name: 'a', proposal }], chosen: [] },
           awaited: [],
         },
       ],
       [
         { type: 3, numbers: [0, 0, 1, 7, 0, 1, 6, 1], texts: ['n1', 'n2'] },
-        { type: 'open', sender: SENDER, opening: { ballot, number: 7, writes: [], chosen: [6] }, awaited: ['n2'] },
+        {
+          type: 'fastAccept',
+          sender: SENDER,
+          fastAccept: { ballot, number: 7, writes: [], chosen: [6] },
+          awaited: ['n2'],
+        },
       ],
       [query, { type: 'requests', sender: SENDER, requests: [{ type: 'query', name: 'a' }] }],
-      [hello, { type: 'hello', sender: SENDER, hello: HELLO }],
-      [presence, { type: 'presence', sender: SENDER, hello: HELLO, stage: 'left' }],
+      [heartbeat, { type: 'heartbeat', sender: SENDER, heartbeat: HEARTBEAT }],
+      [presence, { type: 'presence', sender: SENDER, heartbeat: HEARTBEAT, stage: 'left' }],
       [
         { type: 9, numbers: [4] },
         { type: 'refusal', sender: SENDER, refusal: 'lost-disk' },
@@ -146,7 +155,7 @@ describe('garbage between members', () => {
       ],
       [
         { type: 4, numbers: [1, 0] },
-        { type: 'opened', sender: SENDER, opened: { number: 1, refusals: [] } },
+        { type: 'fastAccepted', sender: SENDER, fastAccepted: { number: 1, refusals: [] } },
       ],
     ];
     for (const [crafted, message] of good) {
@@ -185,7 +194,7 @@ describe('garbage between members', () => {
     ['a missing name', craft({ ...query, texts: [] })],
     ['a name too many', craft({ ...query, texts: ['a', 'b'] })],
     ['a number too many', craft({ type: 6, numbers: [0, 0] })],
-    ['a number too few', craft({ ...open, numbers: [0, 0, 1, 1, 1, 1, 0] })],
+    ['a number too few', craft({ ...fastAccept, numbers: [0, 0, 1, 1, 1, 1, 0] })],
     ['a ballot of incarnation 0', craft({ ...accept, numbers: [2, 0, 0, 0, 1] })],
     ['a ballot of a member with a bad id', craft({ ...accept, texts: ['a', 'n.1', 'o'] })],
     ['a ballot that was not told before', craft({ ...accept, numbers: [2, 1, 1], texts: ['a', 'o'] })],
@@ -195,32 +204,35 @@ describe('garbage between members', () => {
     ['an operation id with characters past ASCII', craft({ ...accept, texts: ['a', 'n1', 'o\x80'] })],
     ['a value that is cut off', craft({ ...accept, values: '' })],
     ['a value with bytes after it', craft({ ...accept, values: 'vw' })],
-    ['an opening of number 0', craft({ ...open, numbers: [0, 0, 1, 0, 1, 1, 0, 0] })],
-    ['an opening that was chosen, of number 0', craft({ ...open, numbers: [0, 0, 1, 1, 1, 1, 1, 0, 0] })],
+    ['an opening of number 0', craft({ ...fastAccept, numbers: [0, 0, 1, 0, 1, 1, 0, 0] })],
+    ['an opening that was chosen, of number 0', craft({ ...fastAccept, numbers: [0, 0, 1, 1, 1, 1, 1, 0, 0] })],
     ['an opening refused with an acceptance', craft({ type: 4, numbers: [1, 1, 2, 0, 1, 1], texts: ['a', 'n1'] })],
     [
       'an opening that awaits more than there can be',
-      craft({ ...open, numbers: [0, 0, 1, 1, 1, 1, 0, 10], texts: ['n1', 'a', 'o', ...Array(10).fill('n')] }),
+      craft({ ...fastAccept, numbers: [0, 0, 1, 1, 1, 1, 0, 10], texts: ['n1', 'a', 'o', ...Array(10).fill('n')] }),
     ],
     ['an opened of number 0', craft({ type: 4, numbers: [0, 0] })],
     ['a charge that says neither', craft({ type: 6, numbers: [2] })],
     ['a charge that says nothing', craft({ type: 6 })],
     ['a probe that says something', craft({ type: 5, numbers: [1] })],
     ['a held that says neither', craft({ type: 2, numbers: [5, 2], texts: ['a'] })],
-    ['a hello that does not say whether it is enrolled', craft({ ...hello, numbers: [1, 0, 1, 2, 1, 1] })],
+    ['a hello that does not say whether it is enrolled', craft({ ...heartbeat, numbers: [1, 0, 1, 2, 1, 1] })],
     [
       'a hello of too many members',
-      craft({ ...hello, numbers: [1, 0, 10, 1, 0], texts: ['c', 'n1', 's', 'x', ...Array(10).fill('n')] }),
+      craft({ ...heartbeat, numbers: [1, 0, 10, 1, 0], texts: ['c', 'n1', 's', 'x', ...Array(10).fill('n')] }),
     ],
     [
       'a hello that remembers too many stores',
       craft({
-        ...hello,
+        ...heartbeat,
         numbers: [1, 0, 1, 1, 10, ...Array(10).fill(1)],
         texts: ['c', 'n1', 's', 'x', 'n1', ...Array(20).fill('n')],
       }),
     ],
-    ['a hello that remembers a store without an id', craft({ ...hello, texts: ['c', 'n1', 's', 'x', 'n1', 'n2', ''] })],
+    [
+      'a hello that remembers a store without an id',
+      craft({ ...heartbeat, texts: ['c', 'n1', 's', 'x', 'n1', 'n2', ''] }),
+    ],
     ['a presence at no stage', craft({ ...presence, numbers: [1, 0, 1, 1, 1, 1, 3] })],
     ['a refusal of no known kind', craft({ type: 9, numbers: [7] })],
     ['more entries than a payload may have', tooManyQueries()],

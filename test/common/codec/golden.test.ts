@@ -10,7 +10,7 @@ const ballot = { round: 0, member: 'n1', incarnation: 3 };
 const later = { round: 7, member: 'n2', incarnation: 300 };
 const proposal = { opId: 'op-1', value: new Uint8Array(Buffer.from('value')) };
 const decision = { ballot: later, proposal };
-const hello = {
+const heartbeat = {
   credentials: { ...sender, commits: 2 ** 40 },
   members: ['n1', 'n2', 'n3'],
   enrolled: true,
@@ -40,21 +40,21 @@ const MESSAGES: readonly PeerMessage[] = [
     ],
   },
   {
-    type: 'open',
+    type: 'fastAccept',
     sender,
-    opening: { ballot, number: 5, writes: [{ name: 'a', proposal }], chosen: [3, 4] },
+    fastAccept: { ballot, number: 5, writes: [{ name: 'a', proposal }], chosen: [3, 4] },
     awaited: ['n2'],
   },
-  { type: 'opened', sender, opened: { number: 5, refusals: [{ type: 'decided', name: 'a', decision }] } },
+  { type: 'fastAccepted', sender, fastAccepted: { number: 5, refusals: [{ type: 'decided', name: 'a', decision }] } },
   { type: 'probe', sender },
   { type: 'charge', sender, hasWriter: true },
-  { type: 'hello', sender, hello },
-  { type: 'welcome', sender, hello },
+  { type: 'heartbeat', sender, heartbeat },
+  { type: 'welcome', sender, heartbeat },
   { type: 'refusal', sender, refusal: 'old-copy' },
   { type: 'seal', sender, epoch: 3 },
   { type: 'sealed', sender, follows: [{ storeId: 'of-n2', commit: 300, undecided: ['a', '_epoch.1'] }] },
   { type: 'moved', sender, epoch: { number: 3, replicas: [{ member: 'n1', storeId: 'of-n1' }] } },
-  { type: 'presence', sender, hello, stage: 'serving' },
+  { type: 'presence', sender, heartbeat, stage: 'serving' },
 ];
 
 /** Bytes as two lines of hex and text, so that a change can be read. */
@@ -79,9 +79,9 @@ const ABOUT_FLOORS: readonly PeerMessage[] = [
   { type: 'floor', sender, report: { floor: NO_BALLOT, commit: 0 } },
   { type: 'floor', sender, report: { floor: later, commit: 300 } },
   {
-    type: 'open',
+    type: 'fastAccept',
     sender,
-    opening: { ballot: later, number: 1, writes: [{ name: 'a', proposal }], chosen: [] },
+    fastAccept: { ballot: later, number: 1, writes: [{ name: 'a', proposal }], chosen: [] },
     awaited: [],
   },
 ];
@@ -96,17 +96,17 @@ test('messages about floors are, to the byte, those of version 6', async () => {
 });
 
 const ABOUT_REGIONS: readonly PeerMessage[] = [
-  { type: 'region', sender, report: { region: 'east', isLeader: true, isOpening: false } },
-  { type: 'region', sender, report: { region: null, isLeader: false, isOpening: false } },
+  { type: 'region', sender, report: { region: 'east', isLeader: true, isFastPath: false } },
+  { type: 'region', sender, report: { region: null, isLeader: false, isFastPath: false } },
   { type: 'pass', sender, writes: [{ name: 'a', proposal }] },
   {
-    type: 'open',
+    type: 'fastAccept',
     sender,
-    opening: { ballot: { ...later, round: 0 }, number: 1, writes: [{ name: 'a', proposal }], chosen: [] },
+    fastAccept: { ballot: { ...later, round: 0 }, number: 1, writes: [{ name: 'a', proposal }], chosen: [] },
     awaited: [],
     forwarders: ['n2', 'n3'],
   },
-  { type: 'vote', sender, ballot: later, opened: { number: 1, refusals: [{ type: 'retired', name: 'a' }] } },
+  { type: 'vote', sender, ballot: later, fastAccepted: { number: 1, refusals: [{ type: 'retired', name: 'a' }] } },
 ];
 
 test('messages about regions are, to the byte, those of version 6', async () => {

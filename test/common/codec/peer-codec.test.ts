@@ -19,8 +19,13 @@ function writesOf(count: number, valueBytes = 64): Write[] {
   }));
 }
 
-function openingOf(writes: readonly Write[]): PeerMessage {
-  return { type: 'open', sender: SENDER, opening: { ballot: HOME, number: 1, writes, chosen: [] }, awaited: [] };
+function fastAcceptOf(writes: readonly Write[]): PeerMessage {
+  return {
+    type: 'fastAccept',
+    sender: SENDER,
+    fastAccept: { ballot: HOME, number: 1, writes, chosen: [] },
+    awaited: [],
+  };
 }
 
 describe('a message between members', () => {
@@ -91,8 +96,8 @@ describe('a message between members', () => {
   test('of more writes than another member would read is refused, and leaves nothing behind in the next', () => {
     const codec = new PeerCodec();
     const writes = Array<Write>(ENTRIES_MAX + 1).fill({ name: 'a', proposal: { opId: 'o', value: Buffer.from('v') } });
-    expect(() => codec.encode(openingOf(writes), BYTES_MAX)).toThrow(BadInputError);
-    const next = openingOf(writesOf(2));
+    expect(() => codec.encode(fastAcceptOf(writes), BYTES_MAX)).toThrow(BadInputError);
+    const next = fastAcceptOf(writesOf(2));
     expect(codec.encode(next, BYTES_MAX)).toEqual([payloadOf(next)]);
   });
 
@@ -114,7 +119,7 @@ describe('a message between members', () => {
   test('of 256 writes takes little more than their names, operation ids and values', () => {
     const writes = writesOf(256);
     const bare = writes.reduce((sum, { name, proposal }) => sum + name.length + proposal.opId.length + 64, 0);
-    expect(payloadOf(openingOf(writes)).length - bare).toBeLessThan(4 * 256);
+    expect(payloadOf(fastAcceptOf(writes)).length - bare).toBeLessThan(4 * 256);
   });
 });
 
@@ -167,19 +172,21 @@ describe('a sender', () => {
 
 describe('a value that was read', () => {
   test('stays what it is when the payload is overwritten', () => {
-    const message = openingOf(writesOf(3));
+    const message = fastAcceptOf(writesOf(3));
     for (const writes of [1, 3]) {
-      const payload = Buffer.from(payloadOf(openingOf(writesOf(writes))));
+      const payload = Buffer.from(payloadOf(fastAcceptOf(writesOf(writes))));
       const read = decode(payload);
       payload.fill(255);
-      expect(read).toEqual(openingOf(writesOf(writes)));
+      expect(read).toEqual(fastAcceptOf(writesOf(writes)));
     }
-    expect(message).toEqual(openingOf(writesOf(3)));
+    expect(message).toEqual(fastAcceptOf(writesOf(3)));
   });
 
   test('keeps the values of its message alive and nothing else', () => {
-    const read = decode(payloadOf(openingOf(writesOf(10, 100))));
-    if (read.type !== 'open') throw new Error(`It was read as ${read.type}`);
-    expect(read.opening.writes.map(({ proposal }) => proposal.value.buffer.byteLength)).toEqual(Array(10).fill(1_000));
+    const read = decode(payloadOf(fastAcceptOf(writesOf(10, 100))));
+    if (read.type !== 'fastAccept') throw new Error(`It was read as ${read.type}`);
+    expect(read.fastAccept.writes.map(({ proposal }) => proposal.value.buffer.byteLength)).toEqual(
+      Array(10).fill(1_000),
+    );
   });
 });

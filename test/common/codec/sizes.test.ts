@@ -32,15 +32,15 @@ describe('the largest value', () => {
       },
       { type: 'replies', sender, replies: [{ type: 'held', name: NAME, accepted }] },
       {
-        type: 'open',
+        type: 'fastAccept',
         sender,
-        opening: { ballot: { ...ballot, round: 0 }, number: TOP, writes, chosen },
+        fastAccept: { ballot: { ...ballot, round: 0 }, number: TOP, writes, chosen },
         awaited: Array<string>(9).fill('n'.repeat(32)),
       },
       {
-        type: 'opened',
+        type: 'fastAccepted',
         sender,
-        opened: { number: TOP, refusals: [{ type: 'decided', name: NAME, decision: accepted }] },
+        fastAccepted: { number: TOP, refusals: [{ type: 'decided', name: NAME, decision: accepted }] },
       },
     ];
   };

@@ -9,7 +9,7 @@ test('the register of an epoch keeps its form: members of every release read it'
     number: 1,
     replicas: [{ member: 'n1', storeId: 'a' }],
     seals: ['a'],
-    carryover: ['_epoch.1.s.1'],
+    transferredState: ['_epoch.1.s.1'],
     journals: [{ member: 'n1', storeId: 'a', commit: 7 }],
   });
   expect(new TextDecoder().decode(encodeChoice(choice))).toBe(value);

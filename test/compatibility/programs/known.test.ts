@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { IS_LONG } from '../../support/long.ts';
 import { type Build, buildOf } from './build.ts';
-import { isWorse, judge } from './judge.ts';
+import { check, isWorse } from './checker.ts';
 import type { Program } from './program.ts';
 import { run } from './run.ts';
 
@@ -86,7 +86,7 @@ test.each(CASES)('a program works well although %s', async (_, { program, figure
   expect((await run(program, await buildOf(), 0))[figure] ?? 0).toBeLessThanOrEqual(max);
 });
 
-test('the judge finds a library that writes one register at a time', async () => {
+test('the checker finds a library that writes one register at a time', async () => {
   const before = await buildOf();
   const after: Build = () => {
     const stele = before();
@@ -102,7 +102,7 @@ test('the judge finds a library that writes one register at a time', async () =>
     };
     return { ...stele, createRegisters };
   };
-  const differences = await judge({ ...SLOW_LINK, workload: 'write', calls: 10 }, { before, after });
+  const differences = await check({ ...SLOW_LINK, workload: 'write', calls: 10 }, { before, after });
   expect(differences.map(({ figure }) => figure)).toContain('ms of the first round');
 });
 

@@ -1,8 +1,8 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { LAST_VERSION } from '../releases/last-release.ts';
 import { buildOf } from './build.ts';
+import { check, describe } from './checker.ts';
 import { intendedFor } from './intended.ts';
-import { describe, judge } from './judge.ts';
 import { programOf } from './program.ts';
 import { run } from './run.ts';
 
@@ -37,7 +37,7 @@ async function play(seed: number): Promise<void> {
   const program = programOf(seed);
   if (options.only?.test(JSON.stringify(program)) === false) return;
   counts.programs += 1;
-  const differences = await judge(program, builds, (figure) => {
+  const differences = await check(program, builds, (figure) => {
     const { reason } = (hasIntentions && intendedFor(program, figure)) || {};
     if (reason !== undefined) reasons.set(reason, (reasons.get(reason) ?? new Set<number>()).add(seed));
     return reason !== undefined;

@@ -2,8 +2,8 @@ import { readFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 import { LAST_VERSION } from '../releases/last-release.ts';
 import { buildOf } from './build.ts';
+import { check, describe } from './checker.ts';
 import { INTENDED, intendedFor } from './intended.ts';
-import { describe, judge } from './judge.ts';
 import { programOf } from './program.ts';
 
 /** These take about a minute. */
@@ -14,7 +14,7 @@ test(`generated programs work as well as on ${LAST_VERSION}`, async () => {
   const worse: string[] = [];
   for (const seed of SEEDS) {
     const program = programOf(seed);
-    const differences = await judge(program, builds, (figure) => intendedFor(program, figure) !== undefined);
+    const differences = await check(program, builds, (figure) => intendedFor(program, figure) !== undefined);
     worse.push(...differences.map((difference) => `seed ${seed}: ${describe(difference)}`));
   }
   expect(worse).toEqual([]);

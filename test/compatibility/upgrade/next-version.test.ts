@@ -9,7 +9,7 @@ import { rollUpgrade } from './rolling.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const FILE = 'node/nats/peer-codec.ts';
-/** A next release. In version 7 an opening ends with one more number, which its own readers do not know yet. */
+/** A next release. In version 7 a fast accept ends with one more number, which its own readers do not know yet. */
 const NEXT = [
   {
     file: FILE,
@@ -21,14 +21,14 @@ const NEXT = [
     from: 'interface Encoding {',
     to: `const message7 = { read: message.read, put: (out, value) => {
       message.put(out, value);
-      if (value.type === 'open') out.number(17);
+      if (value.type === 'fastAccept') out.number(17);
     } };
     interface Encoding {`,
   },
 ];
 
-/** The first bytes of the openings that members send while a register is written. */
-async function openingsOf({ connection }: Cluster, name: string): Promise<Set<number | undefined>> {
+/** The first bytes of the fast accepts that members send while a register is written. */
+async function fastAcceptsOf({ connection }: Cluster, name: string): Promise<Set<number | undefined>> {
   const first = new Set<number | undefined>();
   const heard = connection.subscribe('_register.@.cluster.open.*', { callback: (_, { data }) => first.add(data[0]) });
   await settleWrite(connection, name, 'v', name);
@@ -46,15 +46,15 @@ test('members speak the next version of their messages once all of them know it,
       perSecond: 50,
       isWithReturn: false,
       report: () => undefined,
-      atMixture: async (cluster) => expect(await openingsOf(cluster, 'mixed')).toEqual(new Set([0xd6])),
-      // Each learns it from the next hello of the last one.
+      atMixture: async (cluster) => expect(await fastAcceptsOf(cluster, 'mixed')).toEqual(new Set([0xd6])),
+      // Each learns it from the next heartbeat of the last one.
       atEnd: async (cluster) => {
         let tries = 0;
-        const openings = () => {
+        const fastAccepts = () => {
           tries += 1;
-          return openingsOf(cluster, `next.${tries}`);
+          return fastAcceptsOf(cluster, `next.${tries}`);
         };
-        await expect.poll(openings).toEqual(new Set([0xd7]));
+        await expect.poll(fastAccepts).toEqual(new Set([0xd7]));
       },
     });
     expect(problems).toEqual([]);

@@ -47,7 +47,7 @@ export async function rollUpgrade(options: RollingOptions): Promise<readonly str
       // The home comes last, as docs/UPGRADES.md advises, and first on the second way up.
       for (const member of pass === 2 ? cluster.members : cluster.members.toReversed()) {
         problems.push(...(await replace(cluster, member, release)));
-        problems.push(...judge(loads, `${member} was replaced by ${release.name}`, options));
+        problems.push(...check(loads, `${member} was replaced by ${release.name}`, options));
         if (member !== cluster.members[1]) continue;
         await atMixture?.(cluster);
         problems.push(...(await Promise.all([from, to].map((by) => tryCommands(cluster, by)))).flat());
@@ -62,7 +62,7 @@ export async function rollUpgrade(options: RollingOptions): Promise<readonly str
 }
 
 /** Reports what became of the writes during a step. @returns what went wrong. */
-function judge(loads: readonly Writers[], step: string, { report, pauseMaxMs }: RollingOptions): string[] {
+function check(loads: readonly Writers[], step: string, { report, pauseMaxMs }: RollingOptions): string[] {
   const reports = loads.map((load) => load.report());
   const won = reports.reduce((sum, one) => sum + one.won, 0);
   const longestMs = Math.round(Math.max(...reports.map((one) => one.longestMs)));

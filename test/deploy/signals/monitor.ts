@@ -10,7 +10,7 @@ const SCRAPES_PER_MINUTE = 60 / INTERVAL_SECONDS;
 /** The seconds within an interval at which a Prometheus may happen to scrape. */
 const OFFSETS = [0, 2, 4, 6, 8, 10, 12, 14];
 
-/** The alerts on the speed and the free space of the machine. Here they would judge the one that runs the tests. */
+/** The alerts on the speed and the free space of the machine. Here they would check the one that runs the tests. */
 const OF_MACHINE = 'SteleWritesSlow|SteleCommitsVerySlow|SteleEventLoopLag|SteleDiskLow|SteleDiskFullSoon';
 const FIRING = `ALERTS{alertstate="firing",alertname!~"${OF_MACHINE}"}`;
 
@@ -25,7 +25,7 @@ type Expectation = readonly [minutes: number, query: string, alerts: readonly st
 
 /**
  * Scrapes a site as Prometheus does, and lets `promtool` evaluate the rules on the scrapes. Each scrape stands for one
- * interval. To judge a lasting state, the last one is repeated: counters then stand still, as in an idle cluster.
+ * interval. To check a lasting state, the last one is repeated: counters then stand still, as in an idle cluster.
  *
  * The site is in the namespace `production`. Its first scrape lives on in `staging`, as a healthy cluster of the same name.
  */

@@ -13,7 +13,7 @@ import { FAULTS, type Fault, withSenderN1 } from './faults.ts';
 import { Monitor } from './monitor.ts';
 import { type Kit, MEMBERS, makeKit, OBSERVER, Site } from './site.ts';
 
-/* Real faults judge the alerts, the logs and `stele status`. With SIGNALS=all, every fault runs. */
+/* Real faults check the alerts, the logs and `stele status`. With SIGNALS=all, every fault runs. */
 const RUNS_ALL = process.env.SIGNALS === 'all';
 const RULES_FILE = join(ROOT, 'deploy/alerts.yml');
 const POLLING = { interval: 1_000 };

@@ -1,13 +1,13 @@
 import type { Reply, Request } from '../../../src/protocol/messages.ts';
 import { type Accepted, type RegisterState, UNTOUCHED } from '../../../src/protocol/register.ts';
+import { type AcceptorRecord, isUntouched, type ModelConfig, NAME, proposalOf, type Sent } from './config.ts';
 import { admittedDisks } from './disks.ts';
 import { hushed, staysOnNetwork, withExchange } from './exchanges.ts';
+import { isFastPath } from './fast-accept.ts';
 import { Interner } from './interner.ts';
 import { keyOfAccepted, keyOfAcceptor, keyOfReply, keyOfSent } from './keys.ts';
 import { Memo } from './memo.ts';
-import { isOpening } from './opening.ts';
 import type { Rules } from './rules.ts';
-import { type AcceptorRecord, isUntouched, NAME, proposalOf, type Sent, type WorldSpec } from './world.ts';
 
 /** What another cluster has decided for a register of the same name. */
 const FOREIGN: RegisterState = {
@@ -31,8 +31,8 @@ export class Acceptors {
   readonly replies = new Interner<Reply>(keyOfReply);
   /** Whether an acceptor's peers listen to it on this disk: where they do not, it has no vote. */
   readonly admitted: Memo<boolean>;
-  /** Whether the member of this acceptor may open the register, by what is on its disk. */
-  readonly mayOpen: Memo<boolean>;
+  /** Whether the member of this acceptor may fast-propose the register, by what is on its disk. */
+  readonly mayFastPropose: Memo<boolean>;
   readonly #rules: Rules;
   readonly #decidesLost: boolean;
   /** The member that all take for the home. */
@@ -46,14 +46,14 @@ export class Acceptors {
   readonly #emptied = new Memo((acceptor) => this.#loseDisk(acceptor));
   readonly #votesOf = new Memo((acceptor) => Int32Array.from(this.#cast(acceptor)));
 
-  constructor(rules: Rules, { decidesLost, actors }: WorldSpec) {
+  constructor(rules: Rules, { decidesLost, actors }: ModelConfig) {
     this.#rules = rules;
-    this.#home = actors.find(({ opens }) => opens)?.name;
+    this.#home = actors.find(({ fastProposes }) => fastProposes)?.name;
     this.#decidesLost = decidesLost;
     this.admitted = admittedDisks(rules);
-    this.mayOpen = new Memo((acceptor) => {
+    this.mayFastPropose = new Memo((acceptor) => {
       const { saved, disk } = this.records.get(acceptor);
-      return this.admitted.get(disk) && rules.mayOpen(isUntouched(saved) ? undefined : saved, false);
+      return this.admitted.get(disk) && rules.mayFastPropose(isUntouched(saved) ? undefined : saved, false);
     });
   }
 
@@ -141,7 +141,7 @@ export class Acceptors {
 
   #deliver(acceptor: number, sent: number, heard: boolean): Outcome {
     const { from, request } = this.sent.get(sent);
-    if (isOpening(request)) {
+    if (isFastPath(request)) {
       const sender = { member: from, incarnation: request.ballot.incarnation };
       if (!this.#rules.isFromHome(request, sender, this.#home)) return acceptor;
     }

@@ -2,21 +2,21 @@ import type { Reply } from '../../../src/protocol/messages.ts';
 import { type Accepting, isSettled, type Preparing, type Round } from '../../../src/protocol/proposer.ts';
 import type { Finding } from '../../../src/protocol/reader.ts';
 import { type ActorStep, deciding, sending } from './actor-steps.ts';
+import {
+  type ActorRecord,
+  type ActorSpec,
+  acceptorName,
+  ballotOf,
+  type ModelConfig,
+  NAME,
+  ownProposal,
+} from './config.ts';
 import { everythingHeard } from './hearing.ts';
 import { HomeActors } from './home-actors.ts';
 import { Interner } from './interner.ts';
 import { keyOfActor, keyOfRound } from './keys.ts';
 import { listeningInquiry, listeningRound } from './listening.ts';
 import type { Rules } from './rules.ts';
-import {
-  type ActorRecord,
-  type ActorSpec,
-  acceptorName,
-  ballotOf,
-  NAME,
-  ownProposal,
-  type WorldSpec,
-} from './world.ts';
 
 /** Everything that writers and readers can do, as records; what only homes do is in `home-actors.ts`. */
 export class Actors {
@@ -24,14 +24,14 @@ export class Actors {
   /** Every round that was still open, with every count of votes that it can have had. */
   readonly openRounds = new Interner<Round>((round) => keyOfRound(round));
   readonly #rules: Rules;
-  readonly #world: WorldSpec;
+  readonly #config: ModelConfig;
   readonly #homes: HomeActors;
-  readonly #nameOf = (acceptor: number): string => acceptorName(this.#world, acceptor);
+  readonly #nameOf = (acceptor: number): string => acceptorName(this.#config, acceptor);
 
-  constructor(rules: Rules, world: WorldSpec) {
+  constructor(rules: Rules, config: ModelConfig) {
     this.#rules = rules;
-    this.#world = world;
-    this.#homes = new HomeActors(rules, world);
+    this.#config = config;
+    this.#homes = new HomeActors(rules, config);
   }
 
   first(spec: ActorSpec): ActorRecord {
@@ -42,7 +42,7 @@ export class Actors {
       rounds: 0,
       roundsInAll: 0,
       status: { type: 'idle' },
-      opened: [],
+      fastAccepted: [],
       sent: [],
       concluded: [],
       foundEmpty: false,
@@ -59,7 +59,7 @@ export class Actors {
   /** Begins a round: a writer its first, or either its next, tired of waiting or beaten. */
   begin(record: ActorRecord): ActorRecord | null {
     const { spec, status } = record;
-    const begun = status.type === 'round' || status.type === 'opening';
+    const begun = status.type === 'round' || status.type === 'fastAccept';
     const ready = begun || (status.type === 'idle' && spec.value !== null);
     return ready && record.roundsInAll < spec.rounds ? this.#begin(record) : null;
   }
@@ -67,23 +67,24 @@ export class Actors {
   /** Crashes and comes back: it has forgotten all but what is in its store, and has something else to write. */
   restart(record: ActorRecord): ActorRecord | null {
     const { life, spec, roundsInAll, status } = record;
-    const isOver = roundsInAll >= spec.rounds && !spec.opens;
+    const isOver = roundsInAll >= spec.rounds && !spec.fastProposes;
     if (life > spec.restarts || isOver || status.type === 'idle') return null;
     const incarnation = this.#rules.nextIncarnation(record.incarnation);
-    const forgotten = { rounds: 0, status: { type: 'idle' }, opened: [] } as const;
+    const forgotten = { rounds: 0, status: { type: 'idle' }, fastAccepted: [] } as const;
     return { ...record, ...forgotten, life: record.life + 1, incarnation };
   }
 
   /** All that may come of what has been said to it so far. `replies` are by acceptor. */
   hear(record: ActorRecord, replies: readonly (readonly Reply[])[]): readonly ActorStep[] {
     if (record.status.type === 'asking') return this.#hearAnswers(record, replies);
-    if (record.status.type === 'opening') return this.#homes.hearOpened(record, record.status.opening, replies);
+    if (record.status.type === 'fastAccept')
+      return this.#homes.hearFastAccepted(record, record.status.fastAccept, replies);
     if (record.status.type === 'round') return this.#hearVotes(record, record.status.round, replies);
     return [];
   }
 
   #hearVotes(record: ActorRecord, round: Preparing | Accepting, replies: readonly (readonly Reply[])[]): ActorStep[] {
-    const listening = listeningRound(this.#rules, round, this.#world.acceptors);
+    const listening = listeningRound(this.#rules, round, this.#config.acceptors);
     return everythingHeard(listening, replies, this.#nameOf).flatMap((heard) => {
       if (!isSettled(heard.state)) this.openRounds.numberOf(heard.state);
       const next = heard.state.phase === round.phase ? null : this.#advanced(record, heard.state);
@@ -106,14 +107,14 @@ export class Actors {
         return this.#rules.sends(this.#rules.acceptOf(round)).reduce(sending, accepting);
       }
       case 'chosen':
-        return deciding(record, round.decision, this.#world);
+        return deciding(record, round.decision, this.#config);
       case 'empty':
         return { ...record, status: { type: 'done' }, foundEmpty: true };
     }
   }
 
   #hearAnswers(record: ActorRecord, replies: readonly (readonly Reply[])[]): ActorStep[] {
-    const { acceptors } = this.#world;
+    const { acceptors } = this.#config;
     const answered: ActorRecord = { ...record, sent: record.sent.filter(({ request }) => request.type !== 'query') };
     const listening = listeningInquiry(this.#rules, acceptors);
     return everythingHeard(listening, replies, this.#nameOf).flatMap(({ state, deliveries }) => {
@@ -132,7 +133,7 @@ export class Actors {
       case 'empty':
         return { ...record, status: { type: 'done' }, foundEmpty: true };
       case 'decided':
-        return deciding(record, finding.decision, this.#world);
+        return deciding(record, finding.decision, this.#config);
     }
   }
 

@@ -1,11 +1,11 @@
 import { majority } from '../../../src/protocol/quorum.ts';
 import type { Inquiry } from '../../../src/protocol/reader.ts';
 import { type Accepted, sameAccepted } from '../../../src/protocol/register.ts';
-import { type OpeningVote, outcomesOf } from '../../../src/protocol/round-zero.ts';
+import { type FastAcceptVote, outcomesOf } from '../../../src/protocol/round-zero.ts';
 
-/** What an opening came to, if any majority will do. */
+/** What a fast accept came to, if any majority will do. */
 export function wonByAnyMajority(...[vote, members]: Parameters<typeof outcomesOf>): ReturnType<typeof outcomesOf> {
-  const { ballot, writes } = vote.opening;
+  const { ballot, writes } = vote.fastAccept;
   return outcomesOf(vote, members).map((outcome, at) => {
     const write = writes[at];
     if (write === undefined || consenting(vote, write.name) < majority(members)) return outcome;
@@ -13,7 +13,7 @@ export function wonByAnyMajority(...[vote, members]: Parameters<typeof outcomesO
   });
 }
 
-function consenting({ answered, refusals }: OpeningVote, name: string): number {
+function consenting({ answered, refusals }: FastAcceptVote, name: string): number {
   return answered.length - (refusals.get(name)?.by.length ?? 0);
 }
 

@@ -13,7 +13,7 @@ export interface Visitor<Event> {
   broken(what: string, event: Event): void;
 }
 
-/** A world whose states are a few whole numbers each. */
+/** A model configuration whose states are a few whole numbers each. */
 export interface Searched<Event> {
   /** How many numbers make a state. */
   readonly width: number;
@@ -50,20 +50,20 @@ export interface Found<Event> {
 const LOOK_AT_CLOCK_EVERY = 1_024;
 
 /** Breadth first through every state that can be reached, until one breaks a promise or the limits are met. */
-export function breadthFirst<Event>(world: Searched<Event>, limits: Limits): Found<Event> {
-  const table = new StateTable(world.width);
+export function breadthFirst<Event>(config: Searched<Event>, limits: Limits): Found<Event> {
+  const table = new StateTable(config.width);
   const startedMs = limits.now();
   let violation: Violation<Event> | undefined;
   let transitions = 0;
   let depth = 0;
   let levelEnd = 1;
   let index = 0;
-  table.add(world.initial(), -1);
+  table.add(config.initial(), -1);
   const visitor: Visitor<Event> = {
     next(state) {
-      world.arrange(state);
+      config.arrange(state);
       if (violation !== undefined || !table.add(state, index)) return;
-      const what = world.violationIn(state);
+      const what = config.violationIn(state);
       if (what !== undefined) violation = { what, path: pathTo(table, table.size - 1), last: undefined };
     },
     broken(what, last) {
@@ -76,7 +76,7 @@ export function breadthFirst<Event>(world: Searched<Event>, limits: Limits): Fou
       depth += 1;
       levelEnd = table.size;
     }
-    transitions += world.expand(table.at(index), visitor);
+    transitions += config.expand(table.at(index), visitor);
     stopped =
       table.size > limits.statesMax ||
       (index % LOOK_AT_CLOCK_EVERY === 0 && limits.now() - startedMs > limits.budgetMs);
@@ -92,13 +92,13 @@ function pathTo(table: StateTable, end: number): readonly Int32Array[] {
 }
 
 /** The events on the way to a violation, the last one included. */
-export function eventsOf<Event>(world: Searched<Event>, { path, last }: Violation<Event>): readonly Event[] {
+export function eventsOf<Event>(config: Searched<Event>, { path, last }: Violation<Event>): readonly Event[] {
   const events = path.slice(1).map((target, at) => {
     let found: Event | undefined;
-    world.expand(path[at] as Int32Array, {
+    config.expand(path[at] as Int32Array, {
       next(next, event) {
         const arranged = next.slice();
-        world.arrange(arranged);
+        config.arrange(arranged);
         if (arranged.every((part, place) => part === target[place])) found ??= event;
       },
       broken() {},

@@ -1,20 +1,20 @@
+import type { ModelConfig } from './config.ts';
 import { type Rules, SHIPPED } from './rules.ts';
-import type { WorldSpec } from './world.ts';
 
-/** One change to the rules that must lead to a broken promise, and a world that is large enough to show it. */
-export interface Control<AllRules = Rules, World = WorldSpec> {
+/** One change to the rules that must lead to a broken promise, and a model configuration that is large enough to show it. */
+export interface Control<AllRules = Rules, Model = ModelConfig> {
   readonly title: string;
   readonly rules: AllRules;
-  readonly world: World;
+  readonly config: Model;
 }
 
 /** Returns a function that makes controls by changing some of the shipped rules of a model. */
-export function controlMaker<AllRules, World>(shipped: AllRules) {
-  return (title: string, world: World, changed: Partial<AllRules>): Control<AllRules, World> => ({
+export function controlMaker<AllRules, Model>(shipped: AllRules) {
+  return (title: string, config: Model, changed: Partial<AllRules>): Control<AllRules, Model> => ({
     title,
-    world,
+    config,
     rules: { ...shipped, ...changed },
   });
 }
 
-export const control = controlMaker<Rules, WorldSpec>(SHIPPED);
+export const control = controlMaker<Rules, ModelConfig>(SHIPPED);

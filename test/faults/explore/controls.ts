@@ -3,17 +3,17 @@ import type { Reply } from '../../../src/protocol/messages.ts';
 import type { Round } from '../../../src/protocol/proposer.ts';
 import type { Inquiry } from '../../../src/protocol/reader.ts';
 import type { Accepted } from '../../../src/protocol/register.ts';
+import { proposalOf } from './config.ts';
+import { config, reader, writer } from './configs.ts';
 import { type Control, control } from './control.ts';
 import { type Rules, SHIPPED } from './rules.ts';
-import { proposalOf } from './world.ts';
-import { reader, world, writer } from './worlds.ts';
 
-const DUEL = world('two writers, a round each', [writer('n1', 'alice'), writer('n2', 'bob')]);
-const LONG_DUEL = world('two writers, two rounds each', [writer('n1', 'alice', 2), writer('n2', 'bob', 2)]);
-const CRASH = world('two writers, one crashes', [writer('n1', 'alice', 2, 1), writer('n2', 'bob')]);
-const READER = world('two writers and a reader', [writer('n1', 'alice'), writer('n2', 'bob'), reader('n3')]);
-const LOST_DISK = world('two writers, one disk lost', [writer('n1', 'alice'), writer('n2', 'bob')], { diskLosses: 1 });
-const COPIES = world('two writers, journals copied', [writer('n1', 'alice'), writer('n2', 'bob')], { copies: true });
+const DUEL = config('two writers, a round each', [writer('n1', 'alice'), writer('n2', 'bob')]);
+const LONG_DUEL = config('two writers, two rounds each', [writer('n1', 'alice', 2), writer('n2', 'bob', 2)]);
+const CRASH = config('two writers, one crashes', [writer('n1', 'alice', 2, 1), writer('n2', 'bob')]);
+const READER = config('two writers and a reader', [writer('n1', 'alice'), writer('n2', 'bob'), reader('n3')]);
+const LOST_DISK = config('two writers, one disk lost', [writer('n1', 'alice'), writer('n2', 'bob')], { diskLosses: 1 });
+const COPIES = config('two writers, journals copied', [writer('n1', 'alice'), writer('n2', 'bob')], { copies: true });
 
 const QUORUM_OF_ONE = 1;
 
@@ -97,10 +97,10 @@ export const CONTROLS: readonly Control[] = [
   }),
   control('a page of a store that nobody admitted', COPIES, { mayFollow: () => true }),
   control('a lost disk let back in', LOST_DISK, {
-    admit: (own, record, hello) => {
-      const admission = SHIPPED.admit(own, record, hello);
+    admit: (own, record, heartbeat) => {
+      const admission = SHIPPED.admit(own, record, heartbeat);
       const forgiven = !admission.admitted && admission.refusal === 'lost-disk';
-      return forgiven ? SHIPPED.admit(own, undefined, hello) : admission;
+      return forgiven ? SHIPPED.admit(own, undefined, heartbeat) : admission;
     },
   }),
 ];

@@ -1,4 +1,4 @@
-import type { Hello, Membership } from '../../../src/protocol/membership.ts';
+import type { Heartbeat, Membership } from '../../../src/protocol/membership.ts';
 import { Memo } from './memo.ts';
 import type { Rules } from './rules.ts';
 
@@ -17,7 +17,7 @@ export function admittedDisks(rules: Rules): Memo<boolean> {
       epoch: 0,
       session: `session ${disk}`,
     };
-    const hello: Hello = { credentials, members: CLUSTER.members, enrolled: false, remembers: [] };
-    return rules.admit(CLUSTER, FIRST_DISK, hello).admitted;
+    const heartbeat: Heartbeat = { credentials, members: CLUSTER.members, enrolled: false, remembers: [] };
+    return rules.admit(CLUSTER, FIRST_DISK, heartbeat).admitted;
   });
 }

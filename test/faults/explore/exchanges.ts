@@ -1,6 +1,6 @@
 import type { Reply } from '../../../src/protocol/messages.ts';
+import type { AcceptorRecord, Exchange } from './config.ts';
 import { keyOfExchange } from './keys.ts';
-import type { AcceptorRecord, Exchange } from './world.ts';
 
 /** What is left of it when one no longer listens: votes, for the record. */
 export function hushed(said: readonly Exchange[], listener: string): readonly Exchange[] {

@@ -1,8 +1,8 @@
 import type { ActorStep } from './actor-steps.ts';
 import type { Actors } from './actors.ts';
+import type { ActorRecord } from './config.ts';
 import type { Inbox } from './inbox.ts';
 import { Memo } from './memo.ts';
-import type { ActorRecord } from './world.ts';
 
 export interface Hearing {
   /** The records that it may become, numbered. */

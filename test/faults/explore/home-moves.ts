@@ -1,9 +1,9 @@
 import type { Acceptors } from './acceptors.ts';
 import type { Actors } from './actors.ts';
+import type { ActorRecord, ModelConfig } from './config.ts';
 import { HomeActors } from './home-actors.ts';
 import { Memo } from './memo.ts';
 import type { Rules } from './rules.ts';
-import type { ActorRecord, WorldSpec } from './world.ts';
 
 /** What a home does of its own accord, with a look at its own acceptor, or a hand on it. */
 export interface HomeMove {
@@ -20,8 +20,8 @@ export class HomeMoves {
   readonly #acceptors: Acceptors;
   readonly #movesOf = new Memo((actor) => new Memo((own) => this.#all(actor, own)));
 
-  constructor(actors: Actors, acceptors: Acceptors, rules: Rules, world: WorldSpec) {
-    this.#homes = new HomeActors(rules, world);
+  constructor(actors: Actors, acceptors: Acceptors, rules: Rules, config: ModelConfig) {
+    this.#homes = new HomeActors(rules, config);
     this.#actors = actors;
     this.#acceptors = acceptors;
   }
@@ -32,9 +32,9 @@ export class HomeMoves {
 
   #all(actor: number, own: number): readonly HomeMove[] {
     const record = this.#actors.records.get(actor);
-    const opens = this.#acceptors.mayOpen.get(own) ? this.#homes.open(record) : null;
+    const fastProposes = this.#acceptors.mayFastPropose.get(own) ? this.#homes.open(record) : null;
     const moves: readonly (readonly [HomeMove['type'], ActorRecord | null, number])[] = [
-      ['open', opens, own],
+      ['open', fastProposes, own],
       ['begin', this.#actors.begin(record), own],
       ['restart actor', this.#actors.restart(record), this.#acceptors.restart(own)],
     ];

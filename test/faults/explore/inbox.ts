@@ -1,21 +1,21 @@
 import type { Reply, Request } from '../../../src/protocol/messages.ts';
 import type { Acceptors } from './acceptors.ts';
 import type { Actors } from './actors.ts';
+import type { ActorRecord, Sent } from './config.ts';
+import { isFastPath } from './fast-accept.ts';
 import { Interner } from './interner.ts';
 import { keyOfAccepted, keyOfReply } from './keys.ts';
 import { Memo } from './memo.ts';
-import { isOpening } from './opening.ts';
 import type { Rules } from './rules.ts';
-import type { ActorRecord, Sent } from './world.ts';
 
 /** What an acceptor has on the network for an actor: views, numbered, of the replies that the actor would listen to. */
 export class Inbox {
   readonly #views = new Interner<readonly Reply[]>((replies) => replies.map(keyOfReply).join(';'));
   readonly #viewOf: Memo<Memo<number>>;
-  readonly #hearsEarlierOpenings: boolean;
+  readonly #hearsEarlierFastAccepts: boolean;
 
   constructor(acceptors: Acceptors, actors: Actors, rules: Rules) {
-    this.#hearsEarlierOpenings = rules.hearsEarlierOpenings;
+    this.#hearsEarlierFastAccepts = rules.hearsEarlierFastAccepts;
     this.#viewOf = new Memo(
       (actor) => new Memo((acceptor) => this.#views.numberOf(this.#repliesTo(acceptors, acceptor, actors, actor))),
     );
@@ -43,11 +43,11 @@ export class Inbox {
     return [...byKey].sort(([one], [other]) => (one < other ? -1 : 1)).map(([, reply]) => reply);
   }
 
-  /** An answer to an opening names no ballot: that it belongs to the one under way is known by where it comes to. */
-  #isToInbox({ status, opened }: ActorRecord, request: Request): boolean {
-    const last = opened.at(-1);
-    if (status.type !== 'opening' || last === undefined) return true;
-    if (!isOpening(request)) return false;
-    return this.#hearsEarlierOpenings || keyOfAccepted(request) === keyOfAccepted(last);
+  /** An answer to a fast accept names no ballot: that it belongs to the one under way is known by where it comes to. */
+  #isToInbox({ status, fastAccepted }: ActorRecord, request: Request): boolean {
+    const last = fastAccepted.at(-1);
+    if (status.type !== 'fastAccept' || last === undefined) return true;
+    if (!isFastPath(request)) return false;
+    return this.#hearsEarlierFastAccepts || keyOfAccepted(request) === keyOfAccepted(last);
   }
 }

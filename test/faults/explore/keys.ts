@@ -2,7 +2,7 @@ import { formatBallot } from '../../../src/protocol/ballot.ts';
 import type { Reply, Request } from '../../../src/protocol/messages.ts';
 import type { Accepting, Preparing, Round } from '../../../src/protocol/proposer.ts';
 import type { Accepted, Proposal, RegisterState } from '../../../src/protocol/register.ts';
-import type { AcceptorRecord, ActorRecord, Exchange, Sent } from './world.ts';
+import type { AcceptorRecord, ActorRecord, Exchange, Sent } from './config.ts';
 
 /*
  * Keys: two things have the same key when nothing that can happen tells them apart.
@@ -67,20 +67,20 @@ function pairKey(live: RegisterState, saved: RegisterState): string {
 export function keyOfActor(record: ActorRecord): string {
   const { spec, life, incarnation, rounds, roundsInAll, sent, concluded, foundEmpty, chosenBefore } = record;
   const counters = `${spec.name} ${life} ${incarnation} ${rounds} ${roundsInAll}`;
-  const openings = record.opened.map(keyOfAccepted).join();
+  const fastAccepts = record.fastAccepted.map(keyOfAccepted).join();
   const found = `${concluded.map(({ proposal }) => keyOfProposal(proposal)).join()}/${foundEmpty}/${chosenBefore}`;
-  return `${counters}|${keyOfStatus(record)}|${openings}|${sent.map(keyOfSent).join(';')}|${found}`;
+  return `${counters}|${keyOfStatus(record)}|${fastAccepts}|${sent.map(keyOfSent).join(';')}|${found}`;
 }
 
 function keyOfStatus({ status }: ActorRecord): string {
-  if (status.type === 'opening') return `opening ${status.opening.number}`;
+  if (status.type === 'fastAccept') return `opening ${status.fastAccept.number}`;
   if (status.type !== 'round') return status.type;
   const { round } = status;
   const proposal = round.phase === 'accepting' ? keyOfProposal(round.proposal) : '';
   return `${round.phase} ${formatBallot(round.ballot)} ${proposal}`;
 }
 
-/** What a round is to the rest of the world. Its `highest` is left out: the next ballot may be any higher one here. */
+/** What a round is to the rest of the model configuration. Its `highest` is left out: the next ballot may be any higher one here. */
 export function keyOfRound(round: Round): string {
   switch (round.phase) {
     case 'preparing':

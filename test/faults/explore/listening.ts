@@ -1,11 +1,11 @@
-import type { Opened, Opening } from '../../../src/protocol/messages.ts';
+import type { FastAccept, FastAccepted } from '../../../src/protocol/messages.ts';
 import { type Accepting, isSettled, type Preparing, type Round } from '../../../src/protocol/proposer.ts';
 import type { Inquiry } from '../../../src/protocol/reader.ts';
-import { type OpeningVote, startOpening } from '../../../src/protocol/round-zero.ts';
+import { type FastAcceptVote, startFastAccept } from '../../../src/protocol/round-zero.ts';
+import { NAME } from './config.ts';
 import type { Listening } from './hearing.ts';
 import { keyOfAccepted, keyOfRound } from './keys.ts';
 import type { Rules } from './rules.ts';
-import { NAME } from './world.ts';
 
 /** A round that counts votes. */
 export function listeningRound(
@@ -21,13 +21,13 @@ export function listeningRound(
   };
 }
 
-/** A home that counts what the members made of its opening. What answers something else comes to another inbox. */
-export function listeningOpening(rules: Rules, opening: Opening, members: number): Listening<OpeningVote> {
+/** A home that counts what the members made of its fast accept. What answers something else comes to another inbox. */
+export function listeningFastAccept(rules: Rules, fastAccept: FastAccept, members: number): Listening<FastAcceptVote> {
   return {
-    start: startOpening(opening),
+    start: startFastAccept(fastAccept),
     count: (vote, from, reply) =>
       reply.type !== 'promised' && reply.type !== 'held'
-        ? rules.onOpened(vote, from, rules.openedOf(opening, [reply]) as Opened)
+        ? rules.onFastAccepted(vote, from, rules.fastAcceptedOf(fastAccept, [reply]) as FastAccepted)
         : vote,
     listensOn: (vote) => rules.outcomesOf(vote, members).every(({ phase }) => phase !== 'chosen'),
     keyOf: ({ answered, refusals }) => {

@@ -1,17 +1,17 @@
 import { parseArgs } from 'node:util';
 import type { Limits } from './breadth-first.ts';
+import type { ModelConfig } from './config.ts';
+import { LARGE_CONFIGS, WHOLE_CONFIGS } from './configs.ts';
 import type { Control } from './control.ts';
 import { CONTROLS } from './controls.ts';
 import { exploreCopies } from './copy/explore.ts';
 import { exploreEpochs } from './epochs/explore.ts';
 import { exploreFloors } from './floors/explore.ts';
+import { LARGE_HOME_CONFIGS, WHOLE_HOME_CONFIGS } from './home-configs.ts';
 import { HOME_CONTROLS } from './home-controls.ts';
-import { LARGE_HOME_WORLDS, WHOLE_HOME_WORLDS } from './home-worlds.ts';
-import { controlRow, controlsHeader, traceLines, worldRow, worldsHeader } from './print.ts';
+import { configRow, configsHeader, controlRow, controlsHeader, traceLines } from './print.ts';
 import { SHIPPED } from './rules.ts';
 import { type Report, search } from './search.ts';
-import type { WorldSpec } from './world.ts';
-import { LARGE_WORLDS, WHOLE_WORLDS } from './worlds.ts';
 
 const USAGE = `Searches every interleaving of the shipped protocol in small worlds, then as much of larger ones as the limits allow,
 then shows that the search catches each of a list of mistakes.
@@ -53,10 +53,10 @@ function numberIn(text: string, flag: string): number {
 function explore(limits: Limits, budgetMs: number, traces: boolean): boolean {
   const large = { ...limits, budgetMs };
   const good = [
-    worlds('Rounds with both phases', WHOLE_WORLDS, limits),
-    worlds('The same, stopped at a budget', LARGE_WORLDS, large),
-    worlds('With a home that opens in round 0', WHOLE_HOME_WORLDS, limits),
-    worlds('The same, stopped at a budget', LARGE_HOME_WORLDS, large),
+    configs('Rounds with both phases', WHOLE_CONFIGS, limits),
+    configs('The same, stopped at a budget', LARGE_CONFIGS, large),
+    configs('With a home that opens in round 0', WHOLE_HOME_CONFIGS, limits),
+    configs('The same, stopped at a budget', LARGE_HOME_CONFIGS, large),
   ];
   console.log(`\n${LEGEND}`);
   good.push(
@@ -67,11 +67,11 @@ function explore(limits: Limits, budgetMs: number, traces: boolean): boolean {
 }
 
 /** @returns whether they were searched as far as they should be, and nothing was found. */
-function worlds(title: string, list: readonly WorldSpec[], limits: Limits): boolean {
-  console.log(`\n${title}\n\n${worldsHeader()}\n`);
-  const reports = list.map((world) => {
-    const report = search(world, limits, SHIPPED);
-    console.log(worldRow(world.title + (world.lateReplies ? '' : ' *'), report));
+function configs(title: string, list: readonly ModelConfig[], limits: Limits): boolean {
+  console.log(`\n${title}\n\n${configsHeader()}\n`);
+  const reports = list.map((config) => {
+    const report = search(config, limits, SHIPPED);
+    console.log(configRow(config.title + (config.lateReplies ? '' : ' *'), report));
     for (const line of traceLines(report)) console.log(line);
     return report;
   });
@@ -84,7 +84,7 @@ function worlds(title: string, list: readonly WorldSpec[], limits: Limits): bool
 function controls(title: string, list: readonly Control[], limits: Limits, traces: boolean): boolean {
   console.log(`\n${title}: each must be caught\n\n${controlsHeader()}\n`);
   const reports = list.map((control) => {
-    const report: Report = search(control.world, limits, control.rules);
+    const report: Report = search(control.config, limits, control.rules);
     const lines = traceLines(report);
     console.log(controlRow(control.title, report, lines.length - 1));
     if (traces) console.log(`${lines.join('\n')}\n`);

@@ -1,30 +1,30 @@
 import { Acceptors, type Outcome } from './acceptors.ts';
 import { Actors } from './actors.ts';
 import type { Searched, Visitor } from './breadth-first.ts';
+import { Checker } from './checker.ts';
+import { homesOf, type ModelConfig } from './config.ts';
 import type { Event } from './events.ts';
 import { Hearings } from './hearings.ts';
 import { HomeMoves } from './home-moves.ts';
 import { Inbox } from './inbox.ts';
-import { Judge } from './judge.ts';
 import { Memo } from './memo.ts';
 import { Moves } from './moves.ts';
 import type { Rules } from './rules.ts';
-import { homesOf, type WorldSpec } from './world.ts';
 
 const NONE = -1;
 
 /**
- * A world as numbers: one for each acceptor's record, those of homes first and the others in rising order, then one for each
+ * A model configuration as numbers: one for each acceptor's record, those of homes first and the others in rising order, then one for each
  * actor's. The others are told apart by nothing but what they hold and said, and no count of votes outlives a step, so
  * their order carries no meaning: one order stands for all (symmetry reduction).
  */
 export class Model implements Searched<Event> {
-  readonly world: WorldSpec;
+  readonly config: ModelConfig;
   readonly rules: Rules;
   readonly acceptors: Acceptors;
   readonly actors: Actors;
   readonly hearings: Hearings;
-  readonly #judge: Judge;
+  readonly #checker: Checker;
   /** How many acceptors, from the first, are told apart from the others: those of homes. */
   readonly named: number;
   readonly #moves: Moves;
@@ -35,28 +35,28 @@ export class Model implements Searched<Event> {
   /** By its place, the place of an actor's own acceptor; -1 where that is like any other. */
   readonly #ownOf: readonly number[];
 
-  constructor(world: WorldSpec, rules: Rules) {
-    this.world = world;
+  constructor(config: ModelConfig, rules: Rules) {
+    this.config = config;
     this.rules = rules;
-    const homes = homesOf(world);
+    const homes = homesOf(config);
     this.named = homes.length;
-    this.#ownOf = [...Array(world.acceptors).fill(NONE), ...world.actors.map((spec) => homes.indexOf(spec))];
-    this.acceptors = new Acceptors(rules, world);
-    this.actors = new Actors(rules, world);
+    this.#ownOf = [...Array(config.acceptors).fill(NONE), ...config.actors.map((spec) => homes.indexOf(spec))];
+    this.acceptors = new Acceptors(rules, config);
+    this.actors = new Actors(rules, config);
     this.hearings = new Hearings(
       this.actors,
       new Inbox(this.acceptors, this.actors, rules),
-      world.acceptors,
+      config.acceptors,
       this.named,
     );
-    this.#judge = new Judge(world, this.acceptors, this.actors);
-    this.#moves = new Moves(this.actors, this.acceptors, world.lateReplies, rules);
-    this.#homeMoves = new HomeMoves(this.actors, this.acceptors, rules, world);
+    this.#checker = new Checker(config, this.acceptors, this.actors);
+    this.#moves = new Moves(this.actors, this.acceptors, config.lateReplies, rules);
+    this.#homeMoves = new HomeMoves(this.actors, this.acceptors, rules, config);
     this.#hushed = new Memo((place) => {
-      const name = world.actors[place - world.acceptors]?.name ?? '';
+      const name = config.actors[place - config.acceptors]?.name ?? '';
       return new Memo((acceptor) => this.acceptors.hush(acceptor, name));
     });
-    this.#next = new Int32Array(world.acceptors + world.actors.length);
+    this.#next = new Int32Array(config.acceptors + config.actors.length);
     this.#moved = new Int32Array(this.#next.length);
   }
 
@@ -66,28 +66,28 @@ export class Model implements Searched<Event> {
   }
 
   initial(): Int32Array {
-    const acceptors = Array.from({ length: this.world.acceptors }, () => this.acceptors.first());
-    const actors = this.world.actors.map((spec) => this.actors.records.numberOf(this.actors.first(spec)));
+    const acceptors = Array.from({ length: this.config.acceptors }, () => this.acceptors.first());
+    const actors = this.config.actors.map((spec) => this.actors.records.numberOf(this.actors.first(spec)));
     return Int32Array.from([...acceptors, ...actors]);
   }
 
   arrange(state: Int32Array): void {
-    state.subarray(this.named, this.world.acceptors).sort();
+    state.subarray(this.named, this.config.acceptors).sort();
   }
 
   violationIn(state: Int32Array): string | undefined {
-    return this.#judge.violationIn(state);
+    return this.#checker.violationIn(state);
   }
 
   expand(state: Int32Array, visitor: Visitor<Event>): number {
     let events = 0;
-    for (let at = 0; at < this.world.acceptors; at += 1) {
+    for (let at = 0; at < this.config.acceptors; at += 1) {
       // An acceptor like the one before it can do nothing that the one before could not.
       if (at > this.named && state[at] === state[at - 1]) continue;
       events +=
         this.#deliveries(state, at, visitor) + this.#copies(state, at, visitor) + this.#crashes(state, at, visitor);
     }
-    for (let at = this.world.acceptors; at < state.length; at += 1) {
+    for (let at = this.config.acceptors; at < state.length; at += 1) {
       events += this.#movesOf(state, at, visitor) + this.#hearingsOf(state, at, visitor);
     }
     return events;
@@ -96,7 +96,7 @@ export class Model implements Searched<Event> {
   #deliveries(state: Int32Array, at: number, visitor: Visitor<Event>): number {
     const acceptor = numberAt(state, at);
     let events = 0;
-    for (let place = this.world.acceptors; place < state.length; place += 1) {
+    for (let place = this.config.acceptors; place < state.length; place += 1) {
       const sender = numberAt(state, place);
       const requests = this.#ownOf[place] === at ? this.#moves.sentToOwn(sender) : this.#moves.sentBy(sender);
       events += requests.length;
@@ -111,15 +111,15 @@ export class Model implements Searched<Event> {
   }
 
   #copies(state: Int32Array, at: number, visitor: Visitor<Event>): number {
-    if (!this.world.copies) return 0;
+    if (!this.config.copies) return 0;
     const acceptor = numberAt(state, at);
-    for (let peer = 0; peer < this.world.acceptors; peer += 1) {
+    for (let peer = 0; peer < this.config.acceptors; peer += 1) {
       const outcome = this.acceptors.copy(acceptor, numberAt(state, peer));
       this.#replace(state, at, outcome, { type: 'copy', acceptor: at, peer }, visitor);
     }
     const deceived = this.acceptors.copy(acceptor, undefined);
     this.#replace(state, at, deceived, { type: 'copy', acceptor: at, peer: undefined }, visitor);
-    return this.world.acceptors + 1;
+    return this.config.acceptors + 1;
   }
 
   #crashes(state: Int32Array, at: number, visitor: Visitor<Event>): number {
@@ -128,16 +128,16 @@ export class Model implements Searched<Event> {
     // A home's acceptor restarts with the home.
     const restarted = at < this.named ? acceptor : this.acceptors.restart(acceptor);
     this.#replace(state, at, restarted, { type: 'restart acceptor', acceptor: at }, visitor);
-    if (this.world.diskLosses === 0 || this.#disksLost(state) >= this.world.diskLosses) return 1;
+    if (this.config.diskLosses === 0 || this.#disksLost(state) >= this.config.diskLosses) return 1;
     this.#replace(state, at, this.acceptors.loseDisk(acceptor), { type: 'lose disk', acceptor: at }, visitor);
     return 2;
   }
 
   #movesOf(state: Int32Array, place: number, visitor: Visitor<Event>): number {
     const number = numberAt(state, place);
-    const actor = place - this.world.acceptors;
+    const actor = place - this.config.acceptors;
     if (this.#moves.waitsToAsk(number)) {
-      const next = this.#moves.ask(number, this.#judge.chosenIn(state));
+      const next = this.#moves.ask(number, this.#checker.chosenIn(state));
       this.#become(state, place, next, { type: 'ask', actor }, visitor);
       return 1;
     }
@@ -157,7 +157,7 @@ export class Model implements Searched<Event> {
   }
 
   #hearingsOf(state: Int32Array, place: number, visitor: Visitor<Event>): number {
-    const event: Event = { type: 'hear', actor: place - this.world.acceptors };
+    const event: Event = { type: 'hear', actor: place - this.config.acceptors };
     const { next, broken } = this.hearings.of(numberAt(state, place), state);
     if (broken !== null) visitor.broken(broken, event);
     for (const number of next) this.#become(state, place, number, event, visitor);
@@ -180,14 +180,14 @@ export class Model implements Searched<Event> {
     this.#next[place] = number;
     if (this.#moves.stopsListening(numberAt(state, place), number)) {
       const hushed = this.#hushed.get(place);
-      for (let at = 0; at < this.world.acceptors; at += 1) this.#next[at] = hushed.get(numberAt(state, at));
+      for (let at = 0; at < this.config.acceptors; at += 1) this.#next[at] = hushed.get(numberAt(state, at));
     }
     visitor.next(this.#next, event);
   }
 
   #disksLost(state: Int32Array): number {
     let lost = 0;
-    for (let at = 0; at < this.world.acceptors; at += 1) lost += this.acceptors.records.get(numberAt(state, at)).disk;
+    for (let at = 0; at < this.config.acceptors; at += 1) lost += this.acceptors.records.get(numberAt(state, at)).disk;
     return lost;
   }
 }

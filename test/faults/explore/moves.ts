@@ -1,11 +1,11 @@
 import type { Request } from '../../../src/protocol/messages.ts';
 import type { Acceptors } from './acceptors.ts';
 import type { Actors } from './actors.ts';
+import { type ActorRecord, isSameBallot } from './config.ts';
+import { isFastPath } from './fast-accept.ts';
 import { keyOfAccepted } from './keys.ts';
 import { Memo } from './memo.ts';
-import { isOpening } from './opening.ts';
 import type { Rules } from './rules.ts';
-import { type ActorRecord, isSameBallot } from './world.ts';
 
 export interface Move {
   readonly type: 'begin' | 'restart actor';
@@ -35,10 +35,10 @@ export class Moves {
       Int32Array.from(actors.records.get(actor).sent.map((sent) => acceptors.sent.numberOf(sent))),
     );
     this.#sentToOwn = new Memo((actor) => {
-      const { sent, opened } = actors.records.get(actor);
-      const now = opened.map(keyOfAccepted);
+      const { sent, fastAccepted } = actors.records.get(actor);
+      const now = fastAccepted.map(keyOfAccepted);
       const isToOwn = (request: Request) =>
-        rules.takesEarlierOpenings || !isOpening(request) || now.includes(keyOfAccepted(request));
+        rules.takesEarlierFastAccepts || !isFastPath(request) || now.includes(keyOfAccepted(request));
       const toOwn = sent.filter(({ request }) => isToOwn(request));
       return Int32Array.from(toOwn.map((one) => acceptors.sent.numberOf(one)));
     });
@@ -65,7 +65,7 @@ export class Moves {
     return this.#sentBy.get(actor);
   }
 
-  /** The part of it that can still reach its own acceptor: openings are handed over there in memory, and end with a life. */
+  /** The part of it that can still reach its own acceptor: fast accepts are handed over there in memory, and end with a life. */
   sentToOwn(actor: number): Int32Array {
     return this.#sentToOwn.get(actor);
   }
@@ -93,7 +93,7 @@ export class Moves {
 }
 
 function isDeaf({ spec, status, life, roundsInAll }: ActorRecord): boolean {
-  return status.type === 'done' && (life > spec.restarts || (roundsInAll >= spec.rounds && !spec.opens));
+  return status.type === 'done' && (life > spec.restarts || (roundsInAll >= spec.rounds && !spec.fastProposes));
 }
 
 /** A reader closes its inbox once it knows enough. A proposer keeps one for good; what comes late must count for nothing. */

@@ -13,11 +13,11 @@ export function row(title: string, numbers: readonly (string | number)[], verdic
 
 const seconds = ({ tookMs }: Found<unknown>): string => (tookMs / 1_000).toFixed(1);
 
-export function worldsHeader(): string {
+export function configsHeader(): string {
   return row('world', ['states', 'transitions', 'depth', 'seconds'], 'verdict');
 }
 
-export function worldRow(title: string, found: Found<unknown>): string {
+export function configRow(title: string, found: Found<unknown>): string {
   const { states, transitions, depth } = found;
   return row(title, [states, transitions, depth, seconds(found)], verdictOf(found));
 }

@@ -1,10 +1,10 @@
 import { formatBallot, NO_BALLOT, sameBallot } from '../../../src/protocol/ballot.ts';
 import type { RegisterState } from '../../../src/protocol/register.ts';
 import type { Violation } from './breadth-first.ts';
+import { acceptorName } from './config.ts';
 import type { Event } from './events.ts';
 import type { Model } from './model.ts';
 import { acceptedInWords, becameInWords, replyInWords, requestInWords } from './words.ts';
-import { acceptorName } from './world.ts';
 
 /** One step of the way: who does what. */
 export interface Line {
@@ -39,11 +39,11 @@ class Names {
   #boxes: { name?: string }[];
   #given: number;
 
-  constructor({ world, named }: Model) {
+  constructor({ config, named }: Model) {
     this.#named = named;
     this.#given = named;
-    this.#boxes = Array.from({ length: world.acceptors }, (_, at) =>
-      at < named ? { name: acceptorName(world, at) } : {},
+    this.#boxes = Array.from({ length: config.acceptors }, (_, at) =>
+      at < named ? { name: acceptorName(config, at) } : {},
     );
   }
 
@@ -127,7 +127,7 @@ function tellActor(
   next: Int32Array,
   names: Names,
 ): Line {
-  const place = model.world.acceptors + event.actor;
+  const place = model.config.acceptors + event.actor;
   const before = model.actors.records.get(state[place] ?? -1);
   const after = model.actors.records.get(next[place] ?? -1);
   const who = before.spec.name;

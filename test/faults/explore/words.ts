@@ -1,8 +1,8 @@
 import { formatBallot } from '../../../src/protocol/ballot.ts';
 import type { Reply, Request } from '../../../src/protocol/messages.ts';
 import type { Accepted } from '../../../src/protocol/register.ts';
+import { type ActorRecord, ownProposal } from './config.ts';
 import { keyOfProposal } from './keys.ts';
-import { type ActorRecord, ownProposal } from './world.ts';
 
 /** Requests, replies and what people become, in words. */
 
@@ -41,7 +41,7 @@ export function becameInWords(before: ActorRecord, after: ActorRecord): string {
   const { status } = after;
   if (after.foundEmpty) return 'says that the register is empty';
   if (status.type === 'done') return `says that ${after.concluded.map(acceptedInWords).join(' and ')} is decided`;
-  if (status.type === 'opening' || (status.type === 'round' && status.round.phase === 'accepting')) {
+  if (status.type === 'fastAccept' || (status.type === 'round' && status.round.phase === 'accepting')) {
     const known = before.sent.map(({ request }) => requestInWords(request));
     const sent = after.sent.map(({ request }) => requestInWords(request)).filter((words) => !known.includes(words));
     return `sends ${sent.join(' and ')}`;

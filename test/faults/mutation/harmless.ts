@@ -1,4 +1,4 @@
-import type { Reasons } from './judge.ts';
+import type { Reasons } from './checker.ts';
 
 /* Why the mutants that no test notices are harmless. Each change is quoted as `npm run mutate` prints it. */
 
@@ -67,24 +67,24 @@ export const HARMLESS: Reasons = {
       ['An epoch has at least one member.', 'replicas[0]?.member ⟶ replicas[0].member'],
       ['No member occurs twice.', 'a.member < b.member ⟶ a.member <= b.member'],
     ],
-    carriedOver: [
+    transferred: [
       [
         'One ballot carries one proposal.',
         'compareBallots(one.accepted.ballot, highest.ballot) > 0 ⟶ compareBallots(one.accepted.ballot, highest.ballot) >= 0',
       ],
     ],
-    carryoverParts: [
+    transferParts: [
       ['There is no room before the first part, so the other check starts it.', 'parts.length === 0 ⟶ false'],
       ['There is a part by then.', 'parts.at(-1)?.push ⟶ parts.at(-1).push'],
     ],
   },
   'protocol/learner.ts': {
-    'HeldOpenings.add': [
+    'HeldFastAccepts.add': [
       ['The number itself is removed from the gaps right afterwards.', 'gap < number ⟶ gap <= number'],
     ],
-    'OpeningLearner.onSaved': [[NARROWS, 'series === undefined ⟶ false']],
-    'OpeningLearner.onChosen': [[NARROWS, 'series === undefined ⟶ false']],
-    'OpeningLearner.onOwnChosen': [[NARROWS, 'series === undefined ⟶ false']],
+    'FastAcceptLearner.onSaved': [[NARROWS, 'series === undefined ⟶ false']],
+    'FastAcceptLearner.onChosen': [[NARROWS, 'series === undefined ⟶ false']],
+    'FastAcceptLearner.onOwnChosen': [[NARROWS, 'series === undefined ⟶ false']],
   },
   'protocol/marks.ts': {
     DATE: [
@@ -117,7 +117,7 @@ export const HARMLESS: Reasons = {
   },
   'protocol/round-zero.ts': {
     isWhole: [[NARROWS, `outcome.phase === 'chosen' ⟶ true`]],
-    onOpened: [[UNMATCHED, '[] ⟶ ["Stryker was here"]']],
+    onFastAccepted: [[UNMATCHED, '[] ⟶ ["Stryker was here"]']],
   },
   'node/roles/acceptor/acceptor.ts': {
     'Acceptor.#answerUntouched': [['Every query has a reply.', '[] ⟶ ["Stryker was here"]']],
@@ -142,11 +142,11 @@ export const HARMLESS: Reasons = {
         `end === 'decided' ⟶ false`,
         `'decided' ⟶ ""`,
       ],
-      ['Without an opener nothing is passed.', 'opener === undefined ⟶ false'],
+      ['Without an opener nothing is passed.', 'fastProposer === undefined ⟶ false'],
     ],
   },
   'node/roles/proposer/proposer.ts': {
-    'Proposer.#selectOpenable': [
+    'Proposer.#selectForFastPath': [
       ['A write that would just fit waits for the next opening.', 'bytes > batchBytesMax ⟶ bytes >= batchBytesMax'],
     ],
     'Proposer.#continueFrom': [
@@ -276,15 +276,15 @@ export const HARMLESS: Reasons = {
       ['A peer that was heard has a record.', 'peer.record?.session ⟶ peer.record.session'],
     ],
   },
-  'node/cluster/change/carryover.ts': {
-    'CarryoverSearch.run': [
+  'node/cluster/change/transfer-search.ts': {
+    'TransferSearch.run': [
       [
         'The comparison would name the laggard later, when the pages under way have come.',
         'this.laggard === undefined ⟶ true',
       ],
     ],
-    'CarryoverSearch.#readJournal': [[SHORTCUT, 'others.length === 0 ⟶ false']],
-    'CarryoverSearch.#charge': [
+    'TransferSearch.#readJournal': [[SHORTCUT, 'others.length === 0 ⟶ false']],
+    'TransferSearch.#charge': [
       ['Each store has its marks.', 'marks[at]?.has ⟶ marks[at].has'],
       ['It moves the limit for a lagging store by one byte.', 'lacking.room < 0 ⟶ lacking.room <= 0'],
     ],

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { excusesIn } from './checker.ts';
 import { HARMLESS } from './harmless.ts';
-import { excusesIn } from './judge.ts';
 import { mutatedFiles, selectedIn } from './source-file.ts';
 
 test('every function that is selected for mutation exists', () => {

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
+import { check, excusesIn, type Mutant } from './checker.ts';
 import { HARMLESS } from './harmless.ts';
-import { excusesIn, judge, type Mutant } from './judge.ts';
 import { PARTS } from './parts.ts';
 import { filesOf, mutatedFiles } from './source-file.ts';
 import { type RunOptions, runMutants } from './stryker.ts';
@@ -35,7 +35,7 @@ function filesAmong(wanted: readonly string[]): readonly string[] {
 }
 
 function countsOf(mutants: readonly Mutant[]) {
-  const { harmless, unexplained } = judge(mutants, excusesIn(HARMLESS));
+  const { harmless, unexplained } = check(mutants, excusesIn(HARMLESS));
   const count = (outcome: Mutant['outcome']) => mutants.filter((mutant) => mutant.outcome === outcome).length;
   return {
     mutants: mutants.length,
@@ -55,7 +55,7 @@ async function mutate(paths: readonly string[], run: RunOptions): Promise<boolea
   }
   const mutants = [...byPart.values()].flat().sort((a, b) => a.path.localeCompare(b.path) || a.line - b.line);
   const excuses = excusesIn(HARMLESS).filter(({ path }) => paths.includes(path));
-  const { unexplained, unused } = judge(mutants, excuses);
+  const { unexplained, unused } = check(mutants, excuses);
   for (const { path, line, name, outcome, change } of unexplained)
     console.log(`src/${path}:${line} ${name}, ${outcome}: ${change}`);
   for (const { path, name, change } of unused) console.log(`src/${path} ${name}, needs no reason: ${change}`);

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { urlOfTool } from '../../../scripts/tools.ts';
-import type { Mutant } from './judge.ts';
+import type { Mutant } from './checker.ts';
 import { oneLine, type Position, selectedIn } from './source-file.ts';
 
 export interface RunOptions {

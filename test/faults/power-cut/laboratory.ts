@@ -26,7 +26,7 @@ export async function exploreWith(
   }
 }
 
-/** Looks for a planted mistake. @returns what gave it away; undefined where nothing did. */
+/** Looks for a seeded bug. @returns what gave it away; undefined where nothing did. */
 export async function catchControl(
   recorder: Recorder,
   { name, edits, explore }: Control,

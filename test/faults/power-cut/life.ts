@@ -10,7 +10,7 @@ import type { Promises } from './promises.ts';
 import { problemWithRetiring, writeAndRetire } from './retiring-life.ts';
 import { changesOf, NEVER_SAVED, SHARED, sharedState } from './saves.ts';
 
-/** The shipped code, or a copy of it with a planted mistake. */
+/** The shipped code, or a copy of it with a seeded bug. */
 export interface Source {
   readonly initStore: (options: InitStoreOptions) => Promise<{ storeId: string }>;
   readonly openStore: (options: OpenStoreOptions) => Promise<Store & { readonly isErasing: boolean }>;

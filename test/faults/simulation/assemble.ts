@@ -10,21 +10,27 @@ import { Knowledge } from './knowledge.ts';
 import type { Life } from './life.ts';
 import { Network } from './network.ts';
 import type { Faults, Options } from './options.ts';
-import { RulesJudge } from './retirement/rules-judge.ts';
+import { RulesChecker } from './retirement/rules-checker.ts';
 import { Roster } from './roster.ts';
 import { fits } from './sizes.ts';
 import type { Timeline } from './timeline.ts';
 import { Trace } from './trace.ts';
 import { Votes } from './votes.ts';
 import type { NewWitness, Witness } from './witness.ts';
-import type { Mistake, World } from './world.ts';
+import type { SeededBug, World } from './world.ts';
 
-const SHORT_WAY: ReadonlySet<Received['type']> = new Set(['open', 'opened', 'charge', 'pass', 'vote'] as const);
+const SHORT_WAY: ReadonlySet<Received['type']> = new Set([
+  'fastAccept',
+  'fastAccepted',
+  'charge',
+  'pass',
+  'vote',
+] as const);
 
 /** What a world is made of. */
 export interface Parts {
   readonly options: Options;
-  readonly mistake: Mistake;
+  readonly mistake: SeededBug;
   readonly timeline: Timeline;
   readonly dice: Dice;
   readonly newWitness?: NewWitness | undefined;
@@ -50,7 +56,7 @@ export interface Assembled {
   stuck(): Call[];
 }
 
-/** Builds a cluster and its judges. Nothing happens before its hosts are started and time passes. */
+/** Builds a cluster and its checkers. Nothing happens before its hosts are started and time passes. */
 export function assemble({ options, mistake, timeline, dice, newWitness, nemesis }: Parts): Assembled {
   const { tampering = {} } = mistake;
   const trace = new Trace(() => timeline.nowMs);
@@ -69,12 +75,12 @@ export function assemble({ options, mistake, timeline, dice, newWitness, nemesis
   };
   const flagLostDisk = (who: string) =>
     flag({ property: 'a disk that lost votes is refused', register: null, detail: who });
-  const rulesJudge = new RulesJudge(() => world);
+  const rulesChecker = new RulesChecker(() => world);
   const votes = new Votes(
     options.members,
     flag,
     (storeId) => roster.diskOf(storeId),
-    (rules) => rulesJudge.onChosen(rules),
+    (rules) => rulesChecker.onChosen(rules),
   );
   const witness: Witness | undefined = newWitness?.({ timeline, votes });
   const beside = new Beside(() => timeline.nowMs, options.settings.peerSilentMs, flag);
@@ -88,7 +94,7 @@ export function assemble({ options, mistake, timeline, dice, newWitness, nemesis
     trace,
     hosts,
     votes,
-    rulesJudge,
+    rulesChecker,
     conduct: new Conduct(() => timeline.moments, flag),
     beside,
     knowledge,
@@ -99,7 +105,7 @@ export function assemble({ options, mistake, timeline, dice, newWitness, nemesis
     flag,
     onReached: (life, point) => life.isAlive && life.cluster === '' && nemesis?.onReached(life, point),
     onSent: (life, to, message) => {
-      if (message.type === 'open') life.votes.onNews(life, message.opening);
+      if (message.type === 'fastAccept') life.votes.onNews(life, message.fastAccept);
       if (message.type === 'pass') world.count('passed writes');
       checkSize(life, message);
       for (const other of to) onShortWay(life, other, message);

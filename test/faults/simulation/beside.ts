@@ -11,7 +11,7 @@ interface Told {
 }
 
 /**
- * Judges that a prefix belongs to one cluster. It knows which cluster each life is of, and notes what reached whom; what the
+ * Checks that a prefix belongs to one cluster. It knows which cluster each life is of, and notes what reached whom; what the
  * members make of it is theirs.
  */
 export class Beside {

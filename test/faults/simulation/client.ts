@@ -165,7 +165,7 @@ export class Client {
     });
   }
 
-  /** A member takes a call; the returned function judges its answer, and says whether that leaves the member. */
+  /** A member takes a call; the returned function checks its answer, and says whether that leaves the member. */
   #takenBy(life: Life, call: Call, state: MemberState): (result: ReadResult | WriteResult) => boolean {
     const { conduct, beside } = this.#world;
     const settle = this.#world.beginAt(life, call);

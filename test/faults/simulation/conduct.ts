@@ -1,6 +1,6 @@
 import type { PeerMessage, Received } from '../../../src/common/ports.ts';
 import type { Credentials, PeerRecord } from '../../../src/protocol/membership.ts';
-import type { Opening, Reply } from '../../../src/protocol/messages.ts';
+import type { FastAccept, Reply } from '../../../src/protocol/messages.ts';
 import type { Disk } from './disk.ts';
 import type { Violation } from './history/history.ts';
 import type { Life } from './life.ts';
@@ -8,7 +8,7 @@ import type { Life } from './life.ts';
 /** The answers that a process may get although it is not on the disk of whoever gives them. */
 const TO_ANYONE: ReadonlySet<PeerMessage['type']> = new Set(['welcome', 'refusal', 'presence', 'moved'] as const);
 
-/** What one life of a member must know of the others, by the judge's own record. */
+/** What one life of a member must know of the others, by the checker's own record. */
 interface Acquaintance {
   readonly disk: Disk;
   /** The peers' records, as far as the life was told that they are on its disk. */
@@ -89,7 +89,7 @@ export class Conduct {
       record?.storeId === sender.storeId &&
       record.incarnation === sender.incarnation &&
       record.session === sender.session;
-    if (isKnown && life.isListening && type !== 'hello') acquaintance?.heardSinceSave.set(sender.member, sender);
+    if (isKnown && life.isListening && type !== 'heartbeat') acquaintance?.heardSinceSave.set(sender.member, sender);
     return isKnown;
   }
 
@@ -128,8 +128,8 @@ export class Conduct {
     };
   }
 
-  /** A home opens registers: its store was asked for each, and held nothing, not so much as a promise in an acting leader's round. */
-  onOpening(life: Life, { writes }: Opening): void {
+  /** A home fast-proposes registers: its store was asked for each, and held nothing, not so much as a promise in an acting leader's round. */
+  onFastAccept(life: Life, { writes }: FastAccept): void {
     const found = this.#foundUntouched.get(life);
     for (const { name } of writes) {
       if (found?.moment === this.#moment() && found.names.has(name)) continue;

@@ -24,7 +24,7 @@ export interface Disk {
   readonly registers: Map<string, RegisterState>;
   /** The registers among them that are decided by a mark alone. */
   readonly marks: Set<string>;
-  /** The last states of the registers that were erased. Only judges look at them. */
+  /** The last states of the registers that were erased. Only checkers look at them. */
   readonly erased: Map<string, RegisterState>;
   peers: Map<MemberId, PeerRecord>;
   readonly followed: Map<MemberId, Followed>;

@@ -6,7 +6,7 @@ import { buildPage } from '../../../scripts/build-page.ts';
 import { type RecordedEvent, type RecordingHeader, trimmed } from '../../../src/common/formats/recording.ts';
 import type { Violation } from './history/history.ts';
 import { type Run, simulate } from './simulate.ts';
-import type { Mistake } from './world.ts';
+import type { SeededBug } from './world.ts';
 
 /** More than anybody looks at; some registers are fought over for a minute. */
 const EVENTS_MAX = 5_000;
@@ -15,7 +15,7 @@ const EVENTS_MAX = 5_000;
  * Records a failed run, and writes a page that shows it.
  * @returns the path of an HTML file that needs nothing else.
  */
-export async function writeFailure(run: Run, mistake?: Mistake): Promise<string> {
+export async function writeFailure(run: Run, mistake?: SeededBug): Promise<string> {
   const [recording, page] = await Promise.all([recordFailure(run, mistake), buildPage()]);
   // The end of a script must not act as leader one.
   const lines = recording.replaceAll('<', '\\u003c');
@@ -33,7 +33,7 @@ export async function writeFailure(run: Run, mistake?: Mistake): Promise<string>
  * members meanwhile.
  * @returns JSON lines.
  */
-async function recordFailure({ options, violations }: Run, mistake: Mistake = {}): Promise<string> {
+async function recordFailure({ options, violations }: Run, mistake: SeededBug = {}): Promise<string> {
   const [first] = violations;
   if (first === undefined) throw new Error('This run has not failed: there is nothing to record.');
   const events: RecordedEvent[] = [];

@@ -261,7 +261,7 @@ export class Host {
     const { members } = this.#world.roster;
     const owner = { ...this.genuine, members: members.includes(member) ? members : [...members, member] };
     const disk = emptyDisk(owner, `disk-${this.disks.length + 1}-of-${this.address}`);
-    // The judge tells ballots apart by them.
+    // The checker tells ballots apart by them.
     disk.incarnation = 1_000 * this.disks.length;
     disk.epoch = NO_EPOCH;
     disk.isSealed = true;
@@ -382,8 +382,8 @@ export class Host {
         votes.onAsked(`${life}`, event.requests);
         return;
       case 'opening':
-        votes.onOpening(life, disk.epoch, event.opening);
-        this.#world.conduct.onOpening(life, event.opening);
+        votes.onFastAccept(life, disk.epoch, event.opening);
+        this.#world.conduct.onFastAccept(life, event.opening);
         if (event.opening.ballot.round > 0) this.#world.count('opening at a floor');
         return;
       case 'charge':

@@ -3,11 +3,11 @@ import type { Disk } from './disk.ts';
 import type { Violation } from './history/history.ts';
 import type { Life } from './life.ts';
 
-/** Journals are for anyone, of any epoch. A hello and a welcome are thought about first. */
-const NOT_NOTED: ReadonlySet<PeerMessage['type']> = new Set(['pulled', 'hello', 'welcome'] as const);
+/** Journals are for anyone, of any epoch. A heartbeat and a welcome are thought about first. */
+const NOT_NOTED: ReadonlySet<PeerMessage['type']> = new Set(['pulled', 'heartbeat', 'welcome'] as const);
 
 /**
- * What each member has been told of how far every other's store is, by messages of processes that it listens to. The judge
+ * What each member has been told of how far every other's store is, by messages of processes that it listens to. The checker
  * counts it by itself: a member that drops what it is told has nothing on its disk to be found missing.
  */
 export class Knowledge {
@@ -24,7 +24,7 @@ export class Knowledge {
     this.#flag = flag;
   }
 
-  /** A member that answers a hello with a welcome has noted the count that came with it. */
+  /** A member that answers a heartbeat with a welcome has noted the count that came with it. */
   onAnswered(life: Life, to: Life, answer: PeerMessage, asked: Received): void {
     if (answer.type !== 'welcome' || asked.type === 'pull' || !isTold(life, to)) return;
     this.#welcomed.set(key(life.address, to.address), asked.sender.session);

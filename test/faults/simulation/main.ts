@@ -6,13 +6,13 @@ import { writeFailure } from './failure-recording.ts';
 import { simulateMinority } from './minority.ts';
 import { drawOptions, inRegions } from './options.ts';
 import { explain, Tally } from './report.ts';
-import { runServiceMistakes, ServiceRuns } from './service/command.ts';
+import { runServiceSeededBugs, ServiceRuns } from './service/command.ts';
 import { shrink } from './shrink.ts';
 import { type Run, simulate } from './simulate.ts';
 import { simulateSlowness } from './slow/run.ts';
 import { runTools } from './tools/command.ts';
 
-/** The number of seeds for each planted mistake. */
+/** The number of seeds for each seeded bug. */
 const CONTROL_RUNS = 10;
 
 interface Flags {
@@ -134,10 +134,10 @@ function print(lines: Iterable<string>): void {
   for (const line of lines) console.log(line);
 }
 
-/** Counts how many seeds catch each planted mistake. Returns whether each was caught at all. */
+/** Counts how many seeds catch each seeded bug. Returns whether each was caught at all. */
 async function runControls(flags: Flags): Promise<boolean> {
   const { controls, service, seed, runs = CONTROL_RUNS } = flags;
-  if (service) return await runServiceMistakes(controls === true ? '' : `${controls}`, seed, runs);
+  if (service) return await runServiceSeededBugs(controls === true ? '' : `${controls}`, seed, runs);
   const selected = CONTROLS.filter(({ name }) => controls === true || name.includes(`${controls}`));
   if (selected.length === 0) console.log(`No planted mistake has "${controls}" in its name.`);
   let isEachCaught = selected.length > 0;

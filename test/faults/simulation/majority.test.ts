@@ -7,7 +7,7 @@ import {
   clockSetBackDuringAChange,
   deathOfTheSource,
   drainAcrossAnEpoch,
-  largeCarryoverOnASlowLink,
+  largeTransferOnASlowLink,
   manyUndecidedOnASlowLink,
   onlyDonorOnASlowLink,
   returnOnASlowLink,
@@ -24,7 +24,7 @@ describe('a majority that is up serves', () => {
     ['when one of them has to copy over a slow link', returnOnASlowLink, 3],
     ['when the members change while one of five is far behind', changeWithOneFarBehind, 5],
     ['when large undecided values have to cross a slow link', undecidedValuesOnASlowLink, 3],
-    ['when a large carryover has to cross a slow link', largeCarryoverOnASlowLink, 3],
+    ['when a large carryover has to cross a slow link', largeTransferOnASlowLink, 3],
     ['when the clock of the member that ends an epoch is set back', clockSetBackDuringAChange, 3],
   ])('%s', async (_, scenario, members) => {
     expect([...explain(await play(scenario, { members }))]).toEqual([]);
@@ -79,7 +79,7 @@ it('no epoch is chosen on too few seals, whichever the coordinator picks', async
 it('a mark moves while the member that takes the writes has a disk too slow for that', async () => {
   let movedMs = 0;
   const slowHome: Scenario = async (scene) => {
-    const markMs = () => scene.world.rulesJudge.markOf('pay') ?? Number.NaN;
+    const markMs = () => scene.world.rulesChecker.markOf('pay') ?? Number.NaN;
     await scene.start();
     scene.host('n1').disk.commitDelayMs = 1_000;
     for (let at = 0; at < 100; at += 1) {

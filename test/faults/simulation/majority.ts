@@ -13,7 +13,7 @@ import type { World } from './world.ts';
 const SERVICE_MAX_MS = 12_000;
 /**
  * How often a value may cross the link of a member that lacks its decision: in the vote that proposes it, in the promise
- * that reports it, in the vote that finishes it, in the carryover of an epoch, and in a copy of a journal.
+ * that reports it, in the vote that finishes it, in the transferred state of an epoch, and in a copy of a journal.
  */
 const CROSSINGS = 5;
 const PAUSE_MS = 300;
@@ -32,10 +32,10 @@ interface Probe {
 }
 
 /**
- * Judges that a majority which is up and well connected serves, whatever the other members do meanwhile. Its clients
+ * Checks that a majority which is up and well connected serves, whatever the other members do meanwhile. Its clients
  * write wherever NATS routes writes, which may be a failing member. They read and list at the members of the majority.
  */
-export class MajorityJudge {
+export class MajorityChecker {
   readonly #world: World;
   readonly #calls: readonly Call[];
   readonly #client: Client;

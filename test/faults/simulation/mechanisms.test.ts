@@ -32,8 +32,8 @@ async function timedWrites(scene: Scene, prefix: string, { count = 1, everyMs = 
   return await Promise.all(writes);
 }
 
-/** Records the number of writes in each opening of n1. */
-function openingsOf(scene: Scene): number[] {
+/** Records the number of writes in each fast accept of n1. */
+function fastAcceptsOf(scene: Scene): number[] {
   const sizes: number[] = [];
   scene.host('n1').process?.subscribe((event: MemberEvent) => {
     if (event.type === 'opening') sizes.push(event.opening.writes.length);
@@ -89,22 +89,22 @@ test('a burst that a slow link cannot carry within one phase wins', async () => 
   expect(timesMs.filter(Number.isFinite)).toHaveLength(1_000);
 });
 
-test('openings grow when the majority is 100 ms away', async () => {
+test('fast accepts grow when the majority is 100 ms away', async () => {
   const largest = await measure({ regions: 3, wayMs: [50, 50] }, async (scene) => {
-    const openings = openingsOf(scene);
+    const fastAccepts = fastAcceptsOf(scene);
     for (const prefix of ['a', 'b']) await timedWrites(scene, prefix, { count: 400 });
-    return Math.max(...openings);
+    return Math.max(...fastAccepts);
   });
   expect(largest).toBeGreaterThan(128);
 });
 
-test('writes that arrive during an opening share the next one', async () => {
-  const openings = await measure({}, async (scene) => {
-    const sizes = openingsOf(scene);
+test('writes that arrive during a fast accept share the next one', async () => {
+  const fastAccepts = await measure({}, async (scene) => {
+    const sizes = fastAcceptsOf(scene);
     await timedWrites(scene, 'a', { count: 200, everyMs: 0.2 });
     return sizes.length;
   });
-  expect(openings).toBeLessThan(80);
+  expect(fastAccepts).toBeLessThan(80);
 });
 
 test('members whose round trip is longer than the phase timeout decide writes', async () => {
@@ -198,6 +198,9 @@ test.each([
   expect(await sealedMsIn(changeWithOneBehindOnASlowLink(by), seed)).toBeLessThan(20_000);
 });
 
-test.each([1, 2, 3])('parts of a carryover that queue on a link get one round at a time (seed %i)', async (seed) => {
-  expect(await sealedMsIn(linkThatSlowsDuringAChange, seed)).toBeLessThan(22_000);
-});
+test.each([1, 2, 3])(
+  'parts of a state transfer that queue on a link get one round at a time (seed %i)',
+  async (seed) => {
+    expect(await sealedMsIn(linkThatSlowsDuringAChange, seed)).toBeLessThan(22_000);
+  },
+);

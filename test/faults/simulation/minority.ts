@@ -48,14 +48,14 @@ async function playRounds(scene: Scene, dice: Dice): Promise<void> {
   const mishaps = new Mishaps(scene, dice.fork());
   for (let round = 0; round < ROUNDS && !isOver; round += 1) {
     for (let steps = 1 + dice.below(5); steps > 0; steps -= 1) await mishaps.disturb();
-    isOver = !(await judgeAMajority(scene, dice, mishaps));
+    isOver = !(await checkAMajority(scene, dice, mishaps));
   }
   isOver = true;
   operator.stop();
 }
 
-/** Mends a random majority, and has the judge watch it while the others fail. Returns whether it served. */
-async function judgeAMajority(scene: Scene, dice: Dice, mishaps: Mishaps): Promise<boolean> {
+/** Mends a random majority, and has the checker watch it while the others fail. Returns whether it served. */
+async function checkAMajority(scene: Scene, dice: Dice, mishaps: Mishaps): Promise<boolean> {
   const { hosts, timeline } = scene.world;
   const minority = dice.shuffle(hosts);
   const majority = minority.splice(0, Math.floor(hosts.length / 2) + 1);

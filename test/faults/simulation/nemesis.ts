@@ -55,10 +55,10 @@ export class Nemesis {
     }
   }
 
-  /** A message that has to do with openings or charges leaves: something may strike in the middle of that. */
+  /** A message that has to do with fast accepts or charges leaves: something may strike in the middle of that. */
   onShortWay(members: readonly string[]): void {
     const { faults, hosts, count, timeline } = this.#world;
-    if (this.#isOver || !this.#dice.chance(faults.openingStrikeShare)) return;
+    if (this.#isOver || !this.#dice.chance(faults.fastAcceptStrikeShare)) return;
     const struck = hosts.filter(({ member }) => members.includes(member));
     if (struck.length === 0) return;
     const host = this.#dice.pick(struck);
@@ -117,7 +117,7 @@ export class Nemesis {
     else host.crash();
   }
 
-  /** The damage passes, because a member that stops at each vote on a busy register would leave little to judge. */
+  /** The damage passes, because a member that stops at each vote on a busy register would leave little to check. */
   #damageBlock(): void {
     const { hosts, timeline, count } = this.#world;
     const host = this.#dice.pick(hosts);

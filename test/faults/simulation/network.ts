@@ -96,7 +96,7 @@ export class Network {
         this.#listeners.set(`${life}`, listeners);
         listeners.add(onAnswer);
         this.#publish(life, message, (answer) => {
-          if (this.#world.tampering.crossesAnswers && (answer.type === 'replies' || answer.type === 'opened'))
+          if (this.#world.tampering.crossesAnswers && (answer.type === 'replies' || answer.type === 'fastAccepted'))
             for (const listener of listeners) listener(answer);
           else if (!listeners.has(onAnswer)) return false;
           else onAnswer(answer);
@@ -127,9 +127,9 @@ export class Network {
       const follows = message.follows.map((one) => ({ ...one, commit: Number.MAX_SAFE_INTEGER, undecided: [] }));
       return { ...message, follows };
     }
-    if (dropsLiveCounts === undefined || !('hello' in message)) return message;
+    if (dropsLiveCounts === undefined || !('heartbeat' in message)) return message;
     if (message.type === 'presence' && dropsLiveCounts === 'of hellos') return message;
-    return { ...message, sender: { ...message.sender, commits: message.hello.credentials.commits } };
+    return { ...message, sender: { ...message.sender, commits: message.heartbeat.credentials.commits } };
   }
 
   /** Brings a request of a client or its answer to the other end, or not. Once at most: what comes twice is two requests. */
@@ -244,20 +244,20 @@ export class Network {
         world.onHeard(target.life, life, message, false);
       });
     };
-    const isLost = message.type === 'open' ? this.#isOpeningLost() : this.#isLeadershipLost(message);
+    const isLost = message.type === 'fastAccept' ? this.#isFastAcceptLost() : this.#isLeadershipLost(message);
     if (isLost) drop('lost');
     else this.#send(life.address, address, message, deliver, drop);
   }
 
   #leakToNextLife({ address, isAlive }: Life, answer: PeerMessage): void {
-    if (isAlive || !this.#world.tampering.keepsInbox || answer.type !== 'opened') return;
+    if (isAlive || !this.#world.tampering.keepsInbox || answer.type !== 'fastAccepted') return;
     const next = this.#serving.get(address)?.life;
     for (const listener of this.#listeners.get(`${next}`) ?? []) next?.enter(() => listener(answer));
   }
 
-  #isOpeningLost(): boolean {
+  #isFastAcceptLost(): boolean {
     const { faults, count } = this.#world;
-    if (faults.lostOpeningShare === 0 || !this.#dice.chance(faults.lostOpeningShare)) return false;
+    if (faults.lostFastAcceptShare === 0 || !this.#dice.chance(faults.lostFastAcceptShare)) return false;
     count('lost opening');
     return true;
   }

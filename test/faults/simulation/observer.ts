@@ -10,7 +10,7 @@ const PAUSE_MAX_MS = 200;
 /** The number of latest calls whose registers are read at the observer. */
 const RECENT = 20;
 
-/** An observer in a random run, with its faults and its clients. Its answers are judged like those of a member. */
+/** An observer in a random run, with its faults and its clients. Its answers are checked like those of a member. */
 export class Observer {
   readonly #assembled: Assembled;
   readonly #dice: Dice;

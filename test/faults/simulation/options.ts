@@ -5,8 +5,8 @@ import { Dice } from './dice.ts';
 export interface Faults {
   /** Of messages, those that never arrive. */
   readonly lossShare: number;
-  /** Of openings, those that never arrive: the home's own acceptor is then alone in having accepted. */
-  readonly lostOpeningShare: number;
+  /** Of fast accepts, those that never arrive: the home's own acceptor is then alone in having accepted. */
+  readonly lostFastAcceptShare: number;
   /** Of answers with promises, those that take up to `lateMaxMs`: rounds that last while others come and go. */
   readonly latePromiseShare: number;
   /** Of messages, those that take up to `lateMaxMs`. */
@@ -34,8 +34,8 @@ export interface Faults {
   readonly strangersMeanMs: number;
   /** Of calls, those whose client gives up within a few hundred milliseconds. */
   readonly hastyShare: number;
-  /** Of messages that have to do with openings or charges, those at which something strikes one of the two members. */
-  readonly openingStrikeShare: number;
+  /** Of messages that have to do with fast accepts or charges, those at which something strikes one of the two members. */
+  readonly fastAcceptStrikeShare: number;
   /** Of writes, those that go to any member, whether or not it takes writes: so that two are in charge at once. */
   readonly straysShare: number;
   /** For a while all that members ask and say of who takes the writes is lost; it may be the while in which the home is down. */
@@ -114,7 +114,7 @@ export const WAY_CHANGES_MS = 8_000;
 
 export const NO_FAULTS: Faults = Object.freeze({
   lossShare: 0,
-  lostOpeningShare: 0,
+  lostFastAcceptShare: 0,
   latePromiseShare: 0,
   lateShare: 0,
   duplicateShare: 0,
@@ -131,7 +131,7 @@ export const NO_FAULTS: Faults = Object.freeze({
   leaveMeanMs: 0,
   strangersMeanMs: 0,
   hastyShare: 0,
-  openingStrikeShare: 0,
+  fastAcceptStrikeShare: 0,
   straysShare: 0,
   leadershipSilenceMeanMs: 0,
   homeAwayMeanMs: 0,
@@ -256,7 +256,7 @@ export function drawUnaimed(seed: number): Options {
       leaveMeanMs: later.chance(0.5) ? logBetween(later, 300, 5_000) : 0,
       strangersMeanMs: later.chance(0.25) ? logBetween(later, 500, 5_000) : 0,
       hastyShare: share(0.05, 0.5),
-      openingStrikeShare: share(0.002, 0.05),
+      fastAcceptStrikeShare: share(0.002, 0.05),
       straysShare: lateShare(0.02, 1),
       leadershipSilenceMeanMs: lateShare(500, 5_000),
       homeAwayMeanMs: lateShare(1_000, 8_000),

@@ -11,27 +11,27 @@ import { Host } from './host.ts';
 import type { Interception, Match } from './interceptor.ts';
 import { Leaders } from './leaders.ts';
 import { Lister } from './lister.ts';
-import { MajorityJudge } from './majority.ts';
+import { MajorityChecker } from './majority.ts';
 import { NO_FAULTS, type Options } from './options.ts';
 import { retire } from './retirement/operator.ts';
 import { type Run, runOf } from './simulate.ts';
 import { Timeline } from './timeline.ts';
 import { Votes } from './votes.ts';
-import type { Mistake } from './world.ts';
+import type { SeededBug } from './world.ts';
 
 /**
  * A script for a cluster without random faults. To add one, write a function in `scenarios/`, and name it as the
- * `scenario` of a planted mistake:
+ * `scenario` of a seeded bug:
  *
  *     export const readOfALoneVote: Scenario = async (scene) => {
  *       await scene.start();
- *       scene.lose({ from: 'n1', kind: ['open', 'prepare'] });
+ *       scene.lose({ from: 'n1', kind: ['fastAccept', 'prepare'] });
  *       await scene.write('n1', 'a', 'x');
  *       await scene.read('n1', 'a');
  *     };
  *
- * A script asserts nothing: all judges watch it. Afterwards its faults are mended, and the cluster must recover, catch up
- * and pass the audit. The test plays it twice: with the mistake a judge must object, and without it none may. So no step
+ * A script asserts nothing: all checkers watch it. Afterwards its faults are mended, and the cluster must recover, catch up
+ * and pass the audit. The test plays it twice: with the mistake a checker must object, and without it none may. So no step
  * throws if the cluster takes another course. `npm run simulate -- --controls <part of the name> --trace` shows a run.
  */
 export type Scenario = (scene: Scene) => Promise<void>;
@@ -56,7 +56,7 @@ export const QUIET: Omit<Options, 'seed'> = {
 export async function play(
   scenario: Scenario,
   world: Partial<Options> = {},
-  mistake: Mistake = {},
+  mistake: SeededBug = {},
   dice: Dice = new SteadyDice(world.seed ?? 1),
 ): Promise<Run> {
   const options = { ...QUIET, seed: 1, ...world };
@@ -68,7 +68,7 @@ export async function play(
   if (violations.length === 0) await expectRecovery(assembled, new Leaders(assembled.world), () => 0);
   if (violations.length === 0) await expectNoLag(assembled);
   if (violations.length === 0) await audit(assembled, dice);
-  const retirements = assembled.world.rulesJudge.requests;
+  const retirements = assembled.world.rulesChecker.requests;
   for (const violation of checkHistory({ calls, publications, listings: scene.listings, retirements }))
     assembled.world.flag(violation);
   return runOf(assembled, 1);
@@ -81,14 +81,16 @@ export class Scene {
   readonly #assembled: Assembled;
   readonly #dice: Dice;
   readonly #client: Client;
-  readonly #judge: MajorityJudge;
+  readonly #checker: MajorityChecker;
 
   constructor(assembled: Assembled, dice: Dice) {
     this.world = assembled.world;
     this.#assembled = assembled;
     this.#dice = dice;
     this.#client = new Client(this.world, 'c1', dice.fork());
-    this.#judge = new MajorityJudge(this.world, assembled.calls, dice.fork(), (listing) => this.listings.push(listing));
+    this.#checker = new MajorityChecker(this.world, assembled.calls, dice.fork(), (listing) =>
+      this.listings.push(listing),
+    );
   }
 
   /** Returns the machine of a member, to crash, pause or stop it, or to get at its disk. */
@@ -252,9 +254,9 @@ export class Scene {
     new Host(this.world, { cluster, member, members }, votes, this.#dice.fork(), 'x').startOnce();
   }
 
-  /** Has the judge of majorities watch these members for a while: see `MajorityJudge`. */
+  /** Has the checker of majorities watch these members for a while: see `MajorityChecker`. */
   expectService(majority: readonly string[], forMs = 0): Promise<boolean> {
-    return this.#judge.expectService(
+    return this.#checker.expectService(
       majority.map((member) => this.host(member)),
       forMs,
     );

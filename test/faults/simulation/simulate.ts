@@ -17,7 +17,7 @@ import { Strangers } from './strangers.ts';
 import { Timeline } from './timeline.ts';
 import type { Trace } from './trace.ts';
 import type { NewWitness } from './witness.ts';
-import type { Mistake } from './world.ts';
+import type { SeededBug } from './world.ts';
 
 /** What came of one run. */
 export interface Run {
@@ -50,7 +50,7 @@ const FAULTY_MAX_MS = 60_000;
 /** Runs a cluster through everything that its options bring, and checks all of it. Equal arguments give equal runs. */
 export async function simulate(
   options: Options,
-  mistake: Mistake = {},
+  mistake: SeededBug = {},
   newWitness?: NewWitness,
   scope: Scope = {},
 ): Promise<Run> {
@@ -120,7 +120,7 @@ export async function simulate(
     await phase();
     passed += 1;
     if (passed < phases.length && !scope.stopsAtViolation) continue;
-    const retirements = world.rulesJudge.requests;
+    const retirements = world.rulesChecker.requests;
     for (const violation of checkHistory({ calls, publications, listings, retirements })) world.flag(violation);
     if (isOver()) break;
   }

@@ -12,11 +12,11 @@ export function fits(message: Received, payloadBytesMax: number): boolean {
 
 function sizesOf(message: Received): readonly number[] {
   switch (message.type) {
-    case 'open':
-      return message.opening.writes.map(({ name, proposal }) => name.length + bytesOf(proposal));
-    case 'opened':
+    case 'fastAccept':
+      return message.fastAccept.writes.map(({ name, proposal }) => name.length + bytesOf(proposal));
+    case 'fastAccepted':
     case 'vote':
-      return message.opened.refusals.map(
+      return message.fastAccepted.refusals.map(
         (refusal) => refusal.name.length + (refusal.type === 'decided' ? bytesOf(refusal.decision.proposal) : 0),
       );
     default:

@@ -4,10 +4,10 @@ import { assemble } from './assemble.ts';
 import type { Options } from './options.ts';
 import { QUIET, Scene } from './scene.ts';
 import { Timeline } from './timeline.ts';
-import type { Mistake } from './world.ts';
+import type { SeededBug } from './world.ts';
 
 /** Builds a cluster for a script that needs no audit. That of `play` takes far longer than such a script. */
-export function stage(world: Partial<Options>, mistake: Mistake = {}) {
+export function stage(world: Partial<Options>, mistake: SeededBug = {}) {
   const options = { ...QUIET, seed: 1, ...world };
   const dice = new SteadyDice(options.seed);
   const assembled = assemble({ options, mistake, timeline: new Timeline(), dice });
@@ -18,7 +18,7 @@ export function stage(world: Partial<Options>, mistake: Mistake = {}) {
 export async function measure<Result>(
   world: Partial<Options>,
   script: (scene: Scene) => Promise<Result>,
-  mistake: Mistake = {},
+  mistake: SeededBug = {},
 ): Promise<Result> {
   const { scene, violations } = stage(world, mistake);
   await scene.start();

@@ -178,7 +178,7 @@ export class SimulatedStore implements Store {
     return state.decided ? (state.accepted ?? undefined) : undefined;
   }
 
-  /** Takes any vote for a decision, so that the judges see wrong guesses too. */
+  /** Takes any vote for a decision, so that the checkers see wrong guesses too. */
   seemsDecided(name: string): boolean {
     return this.#disk.registers.get(name)?.accepted != null;
   }

@@ -57,18 +57,18 @@ function entriesOf(subject: Received | readonly Change[]): { name?: string; text
       return subject.requests.map((request) => ({ name: request.name, text: formatRequest(request) }));
     case 'replies':
       return subject.replies.map((reply) => ({ name: reply.name, text: formatReply(reply) }));
-    case 'open': {
-      const { ballot, number, writes, chosen } = subject.opening;
+    case 'fastAccept': {
+      const { ballot, number, writes, chosen } = subject.fastAccept;
       const news = chosen.length === 0 ? [] : [{ text: `news that ${chosen} of ${formatBallot(ballot)} are chosen` }];
       return [...news, ...writes.map((write) => entryOf(write, `open ${number} ${formatBallot(ballot)}`))];
     }
-    case 'opened': {
-      const { number, refusals } = subject.opened;
+    case 'fastAccepted': {
+      const { number, refusals } = subject.fastAccepted;
       const answer = { text: `opened ${number}${refusals.length === 0 ? '' : ' but for'}` };
       return [answer, ...refusals.map((refusal) => ({ name: refusal.name, text: formatReply(refusal) }))];
     }
     case 'vote': {
-      const { number, refusals } = subject.opened;
+      const { number, refusals } = subject.fastAccepted;
       const vote = {
         text: `vote on ${number} ${formatBallot(subject.ballot)}${refusals.length === 0 ? '' : ' but for'}`,
       };
@@ -77,8 +77,8 @@ function entriesOf(subject: Received | readonly Change[]): { name?: string; text
     case 'pass':
       return subject.writes.map((write) => entryOf(write, 'pass'));
     case 'region': {
-      const { region, isLeader, isOpening } = subject.report;
-      return [{ text: `region ${region}${isLeader ? ', in charge' : ''}${isOpening ? ', opening' : ''}` }];
+      const { region, isLeader, isFastPath } = subject.report;
+      return [{ text: `region ${region}${isLeader ? ', in charge' : ''}${isFastPath ? ', opening' : ''}` }];
     }
     case 'pull':
       return [{ text: `pull after commit ${subject.after.commit}` }];
@@ -101,9 +101,9 @@ function entriesOf(subject: Received | readonly Change[]): { name?: string; text
       return [{ text: 'probe' }];
     case 'charge':
       return [{ text: `writes are ${subject.hasWriter ? '' : 'not '}looked after` }];
-    case 'hello':
+    case 'heartbeat':
     case 'welcome': {
-      const { incarnation, session, commits } = subject.hello.credentials;
+      const { incarnation, session, commits } = subject.heartbeat.credentials;
       return [{ text: `${subject.type} ${incarnation}/${session.slice(-6)} commits ${commits}` }];
     }
     case 'presence':

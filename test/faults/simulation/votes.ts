@@ -1,6 +1,6 @@
 import type { Ballot } from '../../../src/protocol/ballot.ts';
 import type { Choice } from '../../../src/protocol/epochs.ts';
-import type { Opening, Reply, Request } from '../../../src/protocol/messages.ts';
+import type { FastAccept, Reply, Request } from '../../../src/protocol/messages.ts';
 import type { Change, Proposal, RegisterState } from '../../../src/protocol/register.ts';
 import { type Disk, lastStateOn } from './disk.ts';
 import { isSame, type Rule, type Seen, type Violation } from './history/history.ts';
@@ -45,9 +45,9 @@ export class Votes {
   readonly #diskOf: (storeId: string) => Disk | undefined;
   readonly #flag: (violation: Violation) => void;
   readonly #registers = new Map<string, Register>();
-  /** Every opening of every life, by its number. */
-  readonly #openings = new Map<string, Opening>();
-  /** Who was the first to open anything, in each epoch. */
+  /** Every fast accept of every life, by its number. */
+  readonly #fastAccepts = new Map<string, FastAccept>();
+  /** Who was the first to fast-propose anything, in each epoch. */
   readonly #homes = new Map<number, string>();
   /** The members on whose disk a ballot has been the floor, by epoch and ballot. */
   readonly #floors = new Map<string, Set<string>>();
@@ -96,7 +96,7 @@ export class Votes {
     // What a sealed store takes over is no vote until it enters the next epoch.
     const isVote = !disk.isSealed || isOfEpochs(name);
     if (after.decided) this.#onKnownDecided(disk, name, after);
-    else if (isVote) this.#judgeVote(disk, name, after, before);
+    else if (isVote) this.#checkVote(disk, name, after, before);
   }
 
   /** A store entered an epoch: from now on what it has accepted counts there. */
@@ -122,7 +122,7 @@ export class Votes {
     }
   }
 
-  #judgeVote(disk: Disk, name: string, after: RegisterState, before: RegisterState | undefined): void {
+  #checkVote(disk: Disk, name: string, after: RegisterState, before: RegisterState | undefined): void {
     if (after.accepted !== null && !isSameState(before, after)) this.#onVote(disk, name, after, before);
   }
 
@@ -159,9 +159,9 @@ export class Votes {
     }
   }
 
-  /** A member opened registers: each of them once, at a ballot of its life. Only the home does so in round 0. */
-  onOpening(life: Life, epoch: number, opening: Opening): void {
-    const { ballot, number, writes } = opening;
+  /** A member fast-proposed registers: each of them once, at a ballot of its life. Only the home does so in round 0. */
+  onFastAccept(life: Life, epoch: number, fastAccept: FastAccept): void {
+    const { ballot, number, writes } = fastAccept;
     const { member, incarnation } = life;
     if (key(ballot) !== `${ballot.round}/${member}/${incarnation}`) {
       this.#violated('an opening is at the ballot of its life', null, `${life} opened at ${key(ballot)}`);
@@ -170,10 +170,10 @@ export class Votes {
       const home = this.#homes.get(epoch) ?? member;
       this.#homes.set(epoch, home);
       if (home !== member) this.#violated('all registers have one home', null, `${home}, ${member}, in epoch ${epoch}`);
-    } else for (const { name } of writes) this.#judgeOpeningAtFloor(epoch, ballot, name);
+    } else for (const { name } of writes) this.#checkFastAcceptAtFloor(epoch, ballot, name);
     const id = `${key(ballot)} ${number}`;
-    if (this.#openings.has(id)) this.#violated('openings have numbers of their own', null, id);
-    this.#openings.set(id, opening);
+    if (this.#fastAccepts.has(id)) this.#violated('openings have numbers of their own', null, id);
+    this.#fastAccepts.set(id, fastAccept);
     for (const { name, proposal } of writes) {
       const register = this.#of(name);
       if (register.asked.has(key(ballot))) this.#violated('a life opens a register once', name, id);
@@ -182,7 +182,7 @@ export class Votes {
   }
 
   /** P2c: a proposer may choose the value only if a majority has promised its ballot, and accepted nothing below it. */
-  #judgeOpeningAtFloor(epoch: number, ballot: Ballot, name: string): void {
+  #checkFastAcceptAtFloor(epoch: number, ballot: Ballot, name: string): void {
     // Nothing is chosen in an epoch that has ended, and its stores drop their votes.
     if (this.chosen(`_epoch.${epoch + 1}`) !== undefined) return;
     const lower = [...this.#of(name).votes.values()].filter(
@@ -195,12 +195,13 @@ export class Votes {
     this.#violated('an opening at a floor has a finished phase 1', name, detail);
   }
 
-  /** A home told which of its openings were chosen: every write of them must be. */
-  onNews(life: Life, { ballot, chosen }: Opening): void {
+  /** A home told which of its fast accepts were chosen: every write of them must be. */
+  onNews(life: Life, { ballot, chosen }: FastAccept): void {
     for (const number of chosen) {
-      const opening = this.#openings.get(`${key(ballot)} ${number}`);
-      if (opening === undefined) this.#violated('only what is chosen is told', null, `${life}: no opening ${number}`);
-      for (const { name, proposal } of opening?.writes ?? []) this.onTold(`${life}`, name, seenOf(proposal));
+      const fastAccept = this.#fastAccepts.get(`${key(ballot)} ${number}`);
+      if (fastAccept === undefined)
+        this.#violated('only what is chosen is told', null, `${life}: no opening ${number}`);
+      for (const { name, proposal } of fastAccept?.writes ?? []) this.onTold(`${life}`, name, seenOf(proposal));
     }
   }
 
@@ -271,10 +272,10 @@ export class Votes {
       const held = voters.flatMap((disk) => lastStateOn(disk, name) ?? []);
       const decided = held.find((state) => state.decided)?.accepted;
       const accepted = held.flatMap((state) => state.accepted ?? []).sort((a, b) => compare(b.ballot, a.ballot));
-      const carryover = decided ?? accepted[0];
-      if (carryover === undefined) continue;
+      const transferredState = decided ?? accepted[0];
+      if (transferredState === undefined) continue;
       const register = this.#of(name);
-      const vote = this.#voteAt(register, number, carryover.ballot, seenOf(carryover.proposal));
+      const vote = this.#voteAt(register, number, transferredState.ballot, seenOf(transferredState.proposal));
       if (register.chosen === undefined) this.#choose(name, register, vote);
       this.#checkAgreement(name, register);
     }

@@ -10,7 +10,7 @@ import { SimulatedStore } from './store.ts';
 import { seenOf } from './votes.ts';
 import type { World } from './world.ts';
 
-/** A simulated store whose positions in other journals are judged, because members skip what lies before them. */
+/** A simulated store whose positions in other journals are checked, because members skip what lies before them. */
 export class WatchedStore extends SimulatedStore {
   readonly #world: World;
   readonly #life: Life;
@@ -50,8 +50,8 @@ export class WatchedStore extends SimulatedStore {
     const { storeId, commit, further } = followed;
     const peer = this.#world.roster.diskOf(storeId);
     if (this.#life.isAlive && this.#disk.isGenuine && peer !== undefined) {
-      this.#judge(peer, commit, []);
-      if (further !== undefined) this.#judge(peer, further.commit, further.undecided);
+      this.#check(peer, commit, []);
+      if (further !== undefined) this.#check(peer, further.commit, further.undecided);
     }
     super.noteFollowed(member, followed);
   }
@@ -63,7 +63,7 @@ export class WatchedStore extends SimulatedStore {
   }
 
   /** Checks each register whose latest state in the peer's journal is a vote up to a commit. */
-  #judge(peer: Disk, commit: number, listed: readonly string[]): void {
+  #check(peer: Disk, commit: number, listed: readonly string[]): void {
     const { votes } = this.#life;
     const excused = new Set([...listed, ...peer.journal.slice(commit).flat()]);
     for (const [name, { accepted }] of peer.registers) {

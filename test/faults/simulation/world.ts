@@ -13,7 +13,7 @@ import type { Knowledge } from './knowledge.ts';
 import type { Life } from './life.ts';
 import type { Network } from './network.ts';
 import type { Faults, Options } from './options.ts';
-import type { RulesJudge } from './retirement/rules-judge.ts';
+import type { RulesChecker } from './retirement/rules-checker.ts';
 import type { Roster } from './roster.ts';
 import type { Timeline } from './timeline.ts';
 import type { Trace } from './trace.ts';
@@ -48,7 +48,7 @@ export interface Tampering {
   readonly skipsDamage?: boolean;
   /** Loses the request to drain if it arrives while the members change. */
   readonly losesDrain?: boolean;
-  /** Drops the live commit count of what members tell of themselves: of hellos, or of all of it. */
+  /** Drops the live commit count of what members tell of themselves: of heartbeats, or of all of it. */
   readonly dropsLiveCounts?: 'of hellos' | 'of all';
   /** Whether a member's answer to a call gets lost on its way to the client. */
   readonly losesAnswer?: (call: Call) => boolean;
@@ -57,7 +57,7 @@ export interface Tampering {
 }
 
 /** What a run gets wrong on purpose: rules that are exchanged, and what is broken around the members. */
-export interface Mistake {
+export interface SeededBug {
   readonly rules?: Partial<Rules>;
   readonly tampering?: Tampering;
 }
@@ -77,7 +77,7 @@ export interface World {
   readonly hosts: readonly Host[];
   readonly roster: Roster;
   readonly votes: Votes;
-  readonly rulesJudge: RulesJudge;
+  readonly rulesChecker: RulesChecker;
   readonly conduct: Conduct;
   readonly beside: Beside;
   readonly knowledge: Knowledge;

@@ -74,7 +74,7 @@ export async function build(options: BuildOptions, undo: Undo): Promise<Built> {
     hosts.push(await newHost(id, dataDir));
   }
   undo.add(() => Promise.all(hosts.map((host) => host.kill())));
-  // The judge reads the stream message by message, which takes minutes from another region.
+  // The checker reads the stream message by message, which takes minutes from another region.
   const nearStream = servers.urls.filter((_, index) => servers.withJetStream.includes(index));
   const observer = await connected(nearStream, undo);
   const connections: NatsConnection[] = [];

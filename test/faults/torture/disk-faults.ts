@@ -71,7 +71,7 @@ function failing(name: string, weight: number, calls: string): Fault {
     } else {
       world.say(`${host.id}: ${name}, from now on`);
       await world.until(() => running.hasEnded, NOTICE_MS);
-      await judge(world, running, name, await failing.end());
+      await check(world, running, name, await failing.end());
       // A fresh process has no such excuse.
       await host.kill();
     }
@@ -81,7 +81,7 @@ function failing(name: string, weight: number, calls: string): Fault {
   return { name, weight, strike };
 }
 
-async function judge(world: World, running: Running, name: string, syncsFailed: number): Promise<void> {
+async function check(world: World, running: Running, name: string, syncsFailed: number): Promise<void> {
   if (running.hasEnded) return await expectRefusal(world, running, name);
   if (syncsFailed === 0) return world.say(`${running.id}: did not notice: it made no such call in that time`);
   world.flag('a failed fsync stops the member', `${running.id} goes on after ${syncsFailed} of them`);

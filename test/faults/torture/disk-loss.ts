@@ -69,7 +69,7 @@ async function inflict(world: World, dice: Dice, host: Host, damage: Damage): Pr
   world.say(`${host.id}: ${damage.name}: ${done}`);
   const running = host.start();
   running.excuse = damage.name;
-  await judge(world, host, running, damage.name);
+  await check(world, host, running, damage.name);
   // Once it has opened its store it may have voted, and then the copy that was kept is no longer the newest.
   await settle(world, host, running, running.hasOpened ? 'stays out' : 'newest directory may come back');
 }
@@ -112,12 +112,12 @@ async function putBackOldCopy(world: World, host: Host, startsSince: number): Pr
 async function expectOutsider(world: World, host: Host, name: string): Promise<void> {
   const running = host.start();
   running.excuse = name;
-  await judge(world, host, running, name);
+  await check(world, host, running, name);
   if (!running.hasEnded) world.flag('a member on a lost or old disk is turned away', `${name}: ${host.id} runs on`);
 }
 
 /** Waits for it to stop, or to serve for a while. */
-async function judge(world: World, host: Host, running: Running, name: string): Promise<void> {
+async function check(world: World, host: Host, running: Running, name: string): Promise<void> {
   await world.until(() => running.hasEnded || running.hasOpened, OPENED_WITHIN_MS);
   await world.until(() => running.hasEnded || running.hasServed, VERDICT_WITHIN_MS);
   if (!running.hasEnded) await world.until(() => running.hasEnded, WATCH_MS);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Undo } from '../../support/undo.ts';
 import { Dice } from '../simulation/dice.ts';
 import type { Violation } from '../simulation/history/history.ts';
-import { judge } from '../simulation/service/clients/judge.ts';
+import { check } from '../simulation/service/clients/checker.ts';
 import { recordDecisions, startLoad } from '../simulation/service/clients/load.ts';
 import { PlainClient } from '../simulation/service/clients/plain-client.ts';
 import { Readers } from '../simulation/service/clients/readers.ts';
@@ -19,7 +19,7 @@ import { RIGHT_PASSWORD } from './nats.ts';
 import { torment } from './nemesis.ts';
 import { explain } from './report.ts';
 import type { SingleFault } from './single-faults.ts';
-import { createStream, judgeStream } from './stream.ts';
+import { checkStream, createStream } from './stream.ts';
 import { SLOW_MS, Traffic } from './traffic.ts';
 import type { World } from './world.ts';
 
@@ -58,7 +58,7 @@ const CLIENTS_EACH = 4;
 /** The steady operations of each connection. A storm has other load too, and they pile up during its outages. */
 const QUIET_PER_SECOND = 10;
 const STORMY_PER_SECOND = 3;
-/** The time for which a quiet episode has traffic before its fault, and after it until the judge begins. */
+/** The time for which a quiet episode has traffic before its fault, and after it until the checker begins. */
 const BEFORE_FAULT_MS = 2_000;
 const AFTER_FAULT_MS = 5_000;
 
@@ -70,7 +70,7 @@ interface Stage extends Built {
   readonly undo: Undo;
 }
 
-/** Builds a fresh cluster, brings a storm or a single fault, and judges all that clients saw. */
+/** Builds a fresh cluster, brings a storm or a single fault, and checks all that clients saw. */
 export async function runEpisode(options: EpisodeOptions): Promise<Episode> {
   const { seed, members, servers, capabilities, signal } = options;
   const startedMs = performance.now();
@@ -92,7 +92,7 @@ export async function runEpisode(options: EpisodeOptions): Promise<Episode> {
     const operations = new Counts();
     const stage = { ...built, traffic, operations, dice, undo };
     await (options.fault === undefined ? runStorm(stage, options) : runQuiet(stage, options.fault));
-    const violations = [...world.options.violations, ...judge(recorder)];
+    const violations = [...world.options.violations, ...check(recorder)];
     isFine = violations.length === 0;
     if (!isFine) await keep(directory, log, violations, recorder);
     const kept = isFine ? undefined : directory;
@@ -124,7 +124,7 @@ async function runQuiet({ world, traffic }: Stage, { name, endsWithinMs, strike 
   world.count(name);
   await strike(world, async () => {
     await world.wait(AFTER_FAULT_MS);
-    world.options.violations.push(...(await traffic.judge(endsWithinMs)));
+    world.options.violations.push(...(await traffic.check(endsWithinMs)));
   });
   await heal(world);
   traffic.stop();
@@ -153,20 +153,20 @@ async function runStorm(stage: Stage, { seed, lastsMs, script }: EpisodeOptions)
   await settleAll(client, recorder, registers.names);
   world.say(`settled the unknown writes, and read ${registers.names.length} registers back`);
   await Promise.all(load.applications.map((application) => application.endWaits()));
-  await judgeStream(world, registers.names);
+  await checkStream(world, registers.names);
   if (!retires) return;
-  await readers.judge(servers.kills > 0);
+  await readers.check(servers.kills > 0);
   operations.add('decision at a reader of the stream', readers.received);
 }
 
-/** Brings two spells of random faults with at most one lost disk, and judges each operation in the calm after each. */
+/** Brings two spells of random faults with at most one lost disk, and checks each operation in the calm after each. */
 async function bringFaults({ world, traffic }: Stage, lastsMs: number, dice: Dice): Promise<void> {
   const { violations, hosts } = world.options;
   const spell = async (faults: () => Promise<void>) => {
     // What is broken already tells nothing more by being broken further.
     if (violations.length > 0) return;
     await traffic.excusing(() => faults().then(() => heal(world)));
-    violations.push(...(await traffic.judge(SLOW_MS)));
+    violations.push(...(await traffic.check(SLOW_MS)));
   };
   const before = dice.between(0.4, 0.6);
   await traffic.start(STORMY_PER_SECOND);

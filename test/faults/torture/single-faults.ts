@@ -12,7 +12,7 @@ export interface SingleFault {
   /** The bound for each operation. */
   readonly endsWithinMs: number;
   /** Strikes, and calls `judge` while the fault lasts. */
-  readonly strike: (world: World, judge: () => Promise<void>) => Promise<void>;
+  readonly strike: (world: World, check: () => Promise<void>) => Promise<void>;
 }
 
 /** Wires hold their bytes for this long before a fault, so that it loses messages of operations that are under way. */
@@ -36,34 +36,34 @@ export function singleFaultsOf({ members, servers, connections, capabilities }: 
 }
 
 export function resetConnection(owner: string): SingleFault {
-  const strike: SingleFault['strike'] = async (world, judge) => {
+  const strike: SingleFault['strike'] = async (world, check) => {
     const wires = wiresOf(world, owner);
     await loseUnderWay(world, wires);
     for (const wire of wires) wire.heal();
-    await judge();
+    await check();
   };
   return { name: `the connection of ${owner} is reset`, endsWithinMs: PROMPT_MS, strike };
 }
 
 function killMember(id: string): SingleFault {
-  const strike: SingleFault['strike'] = async (world, judge) => {
+  const strike: SingleFault['strike'] = async (world, check) => {
     // Its last openings are chosen, and it never learns of that.
     for (const wire of wiresOf(world, id)) wire.set({}, { delayMs: UNDER_WAY_MS });
     await world.wait(2 * UNDER_WAY_MS);
     await hostOf(world, id).kill();
-    await judge();
+    await check();
   };
   return { name: `${id} is killed`, endsWithinMs: SLOW_MS, strike };
 }
 
 function hangDisk(id: string): SingleFault {
-  const strike: SingleFault['strike'] = async (world, judge) => {
+  const strike: SingleFault['strike'] = async (world, check) => {
     const { running, dataDir } = hostOf(world, id);
     const hanging = running && (await failCalls(world, running, dataDir, 'pread64,pwrite64,fsync,fdatasync', 'hang'));
     if (hanging === undefined) throw new Error(`The disk of ${id} could not be made to hang.`);
     try {
       await world.wait(FILLING_MS);
-      await judge();
+      await check();
     } finally {
       await hanging.end();
     }
@@ -73,9 +73,9 @@ function hangDisk(id: string): SingleFault {
 
 /** Kills one server of a NATS cluster, which breaks its routes too. */
 function killServer(index: number): SingleFault {
-  const strike: SingleFault['strike'] = async (world, judge) => {
+  const strike: SingleFault['strike'] = async (world, check) => {
     await world.options.servers.kill(index);
-    await judge();
+    await check();
   };
   return { name: `NATS server ${index + 1} is killed`, endsWithinMs: SLOW_MS, strike };
 }
@@ -84,12 +84,12 @@ function linkFaults(): SingleFault[] {
   const links = REGIONS.flatMap((one, index) => REGIONS.slice(index + 1).map((other) => [one, other] as const));
   return links.flatMap(([one, other]) =>
     ['reset', 'cut'].map((fate): SingleFault => {
-      const strike: SingleFault['strike'] = async (world, judge) => {
+      const strike: SingleFault['strike'] = async (world, check) => {
         const { gateways } = world.options.servers;
         const wires = gateways?.between(one, other) ?? [];
         await loseUnderWay(world, wires);
         if (fate === 'reset') gateways?.heal(wires);
-        await judge();
+        await check();
       };
       return { name: `the link between ${one} and ${other} is ${fate}`, endsWithinMs: SLOW_MS, strike };
     }),

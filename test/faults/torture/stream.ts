@@ -35,7 +35,7 @@ export async function createStream(world: World): Promise<void> {
 }
 
 /** Faults have stopped: the stream comes to hold each decided register of the history once, with its value, and no other. It may or may not hold those that a request may have retired. */
-export async function judgeStream(world: World, names: readonly string[]): Promise<void> {
+export async function checkStream(world: World, names: readonly string[]): Promise<void> {
   const decided = decidedIn(world, names);
   const endMs = performance.now() + WHOLE_WITHIN_MS;
   for (;;) {

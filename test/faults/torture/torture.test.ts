@@ -5,7 +5,7 @@ import { initStore } from '../../../src/store/init.ts';
 import { CAN_FIND_DIALER } from '../../support/dialer.ts';
 import { IS_LONG, longTest } from '../../support/long.ts';
 import { Dice } from '../simulation/dice.ts';
-import { ENDS } from '../simulation/service/operations/operation-judge.ts';
+import { ENDS } from '../simulation/service/operations/operation-checker.ts';
 import { findCapabilities } from './capabilities.ts';
 import { copyAndStartTwice } from './double-faults.ts';
 import { embed } from './embedding-faults.ts';
@@ -112,9 +112,9 @@ describe('clusters of real processes', () => {
   );
 
   longTest('whose operations do not end are found out', { timeout: TIMEOUT_MS }, async () => {
-    const strike: SingleFault['strike'] = async (world, judge) => {
+    const strike: SingleFault['strike'] = async (world, check) => {
       for (const host of world.options.hosts.slice(1)) await host.kill();
-      await judge();
+      await check();
     };
     const { episode } = await torture({ slackMs: 0, fault: { name: 'a lost majority', endsWithinMs: 3_000, strike } });
     expect(episode.violations.map(({ property }) => property)).toContain(ENDS);

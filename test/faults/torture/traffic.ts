@@ -1,6 +1,6 @@
 import type { Dice } from '../simulation/dice.ts';
 import type { Violation } from '../simulation/history/history.ts';
-import { judgeOperations, type Outage, WATCHED_WITHIN_MS } from '../simulation/service/operations/operation-judge.ts';
+import { checkOperations, type Outage, WATCHED_WITHIN_MS } from '../simulation/service/operations/operation-checker.ts';
 import { SteadyClient } from '../simulation/service/operations/steady-client.ts';
 import type { Built } from './build.ts';
 
@@ -13,7 +13,7 @@ const SCOPE = 'steady';
 /** The time in which the subscription of a watch reaches the other NATS servers. */
 const SUBSCRIBING_MS = 1_000;
 
-/** Steady traffic through the library on every client's connection, and the judge of each of its operations. */
+/** Steady traffic through the library on every client's connection, and the checker of each of its operations. */
 export class Traffic {
   readonly clients: readonly SteadyClient[];
   readonly #built: Built;
@@ -49,8 +49,8 @@ export class Traffic {
   }
 
   /** Waits until each operation so far has ended and was watched, or is overdue. The traffic goes on. */
-  judge(endsWithinMs: number): Promise<Violation[]> {
-    return judgeOperations(this.clients, {
+  check(endsWithinMs: number): Promise<Violation[]> {
+    return checkOperations(this.clients, {
       endsWithinMs: endsWithinMs + this.#slackMs,
       watchedWithinMs: WATCHED_WITHIN_MS + this.#slackMs,
       outagesOf: () => this.#outages,

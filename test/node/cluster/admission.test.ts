@@ -15,20 +15,20 @@ describe('a process of another epoch is not admitted', () => {
     ['so is a store that was replaced', 'n2', { ...OLD_COPY, storeId: 'lost' }, [{ type: 'moved' }]],
     ['an old copy of a voter is refused', 'n2', OLD_COPY, [{ type: 'refusal', refusal: 'old-copy' }]],
   ])('%s', async (_, member, over, answers) => {
-    const { helloOf, hear, writes, statusOf } = world({ epoch: 2, known: { n2: {} } });
-    const hello = {
-      ...helloOf(member, over),
+    const { heartbeatOf, hear, writes, statusOf } = world({ epoch: 2, known: { n2: {} } });
+    const heartbeat = {
+      ...heartbeatOf(member, over),
       members: ['n1', member],
       remembers: [{ member: 'n1', storeId: 'disk-of-n1', enrolled: true }],
     };
-    expect(await hear(hello)).toMatchObject(answers);
+    expect(await hear(heartbeat)).toMatchObject(answers);
     expect([writes, statusOf('n2')?.up]).toEqual([[], false]);
   });
 });
 
 test('a process that is refused does not count as heard, even if it is the known one', async () => {
-  const { helloOf, hear, statusOf } = world({ known: { n2: {} } });
-  await hear({ ...helloOf('n2'), members: ['n1', 'n2'] });
+  const { heartbeatOf, hear, statusOf } = world({ known: { n2: {} } });
+  await hear({ ...heartbeatOf('n2'), members: ['n1', 'n2'] });
   expect(statusOf('n2')?.up).toBe(false);
 });
 
@@ -41,12 +41,12 @@ describe('the release of a process', () => {
   ];
 
   test.each(TOO_OLD)('of %s gets no answer, leaves no record, and is reported once', async (_, session) => {
-    const { peers, helloOf, hear, welcomeOf, writes, events, statusOf } = world();
-    const hello = { ...helloOf('n2'), credentials: { ...processOf('n2'), session } };
+    const { peers, heartbeatOf, hear, welcomeOf, writes, events, statusOf } = world();
+    const heartbeat = { ...heartbeatOf('n2'), credentials: { ...processOf('n2'), session } };
     peers.start();
-    expect([await hear(hello), await hear(hello), writes]).toEqual([[], [], []]);
-    await welcomeOf(hello);
-    expect([peers.strangers(), peers.trusts(hello.credentials), statusOf('n2')?.up]).toEqual([
+    expect([await hear(heartbeat), await hear(heartbeat), writes]).toEqual([[], [], []]);
+    await welcomeOf(heartbeat);
+    expect([peers.strangers(), peers.trusts(heartbeat.credentials), statusOf('n2')?.up]).toEqual([
       ['n2', 'n3'],
       false,
       false,
@@ -59,18 +59,18 @@ describe('the release of a process', () => {
   test.each(TOO_OLD)(
     'of %s is not trusted although the store had admitted it, until it is upgraded',
     async (_, session) => {
-      const { peers, helloOf, meet, statusOf } = world({ known: { n2: { session } } });
+      const { peers, heartbeatOf, meet, statusOf } = world({ known: { n2: { session } } });
       expect([peers.trusts({ ...processOf('n2'), session }), statusOf('n2')?.up]).toEqual([false, false]);
-      const upgraded = helloOf('n2', { incarnation: 4 });
+      const upgraded = heartbeatOf('n2', { incarnation: 4 });
       expect(await meet(upgraded)).toMatchObject([{ type: 'welcome' }]);
       expect(peers.trusts(upgraded.credentials)).toBe(true);
     },
   );
 
   test('of 0.10.0 is admitted, and finds all its capabilities in a session of this one', async () => {
-    const { peers, helloOf, meet } = world();
+    const { peers, heartbeatOf, meet } = world();
     const credentials = { ...processOf('n2'), session: `6-sr${HEX}` };
-    expect(await meet({ ...helloOf('n2'), credentials })).toMatchObject([{ type: 'welcome' }]);
+    expect(await meet({ ...heartbeatOf('n2'), credentials })).toMatchObject([{ type: 'welcome' }]);
     expect([peers.trusts(credentials), SESSION_PREFIX]).toEqual([true, '6-srv11-']);
   });
 });
@@ -80,17 +80,17 @@ test('a process that is no member is not trusted', () => {
 });
 
 test('a store that is not enrolled introduces nobody: it may be of another cluster', async () => {
-  const { helloOf, meet, writes } = world();
-  await meet({ ...helloOf('n2', {}, false), remembers: [{ member: 'n3', storeId: 'other', enrolled: true }] });
+  const { heartbeatOf, meet, writes } = world();
+  await meet({ ...heartbeatOf('n2', {}, false), remembers: [{ member: 'n3', storeId: 'other', enrolled: true }] });
   // Its own record is saved by now, and no other one follows.
   expect(writes).toEqual([]);
 });
 
 test('a welcome outlasts a restart of the member that gave it', async () => {
-  const { peers, helloOf, meet, welcome } = world({ members: 5 });
+  const { peers, heartbeatOf, meet, welcome } = world({ members: 5 });
   peers.start();
   await welcome('n2');
-  await meet(helloOf('n2', { incarnation: 4, session: 'later' }));
+  await meet(heartbeatOf('n2', { incarnation: 4, session: 'later' }));
   expect(peers.strangers()).toEqual(['n3', 'n4', 'n5']);
 });
 
@@ -110,8 +110,8 @@ describe('a store without a vote', () => {
     ['other members', 'n2', ['n1', 'n2']],
     ['an id that is no member', 'o1', ['n1', 'n2', 'n3']],
   ])('neither refuses nor admits another one with %s', async (_, member, members) => {
-    const { helloOf, hear, writes, events } = world({ epoch: NO_EPOCH });
-    expect(await hear({ ...helloOf(member, { epoch: NO_EPOCH }), members })).toEqual([]);
+    const { heartbeatOf, hear, writes, events } = world({ epoch: NO_EPOCH });
+    expect(await hear({ ...heartbeatOf(member, { epoch: NO_EPOCH }), members })).toEqual([]);
     expect([writes, events]).toEqual([[], []]);
   });
 

@@ -27,13 +27,13 @@ describe('a member is let in', () => {
     [3, 2],
     [5, 3],
   ])('of %i, with a new store, once %i others have, and that is on its disk', async (members, others) => {
-    const { peers, admitted, welcome, answer, helloOf, writes, save } = world({ members, enrolled: false });
+    const { peers, admitted, welcome, answer, heartbeatOf, writes, save } = world({ members, enrolled: false });
     peers.start();
     peers.letJoin(true);
     for (let welcomed = 1; welcomed < others; welcomed += 1) await welcome(`n${welcomed + 1}`);
     expect([admitted, writes]).toEqual([[], []]);
     const last = `n${others + 1}`;
-    await answer({ type: 'welcome', sender: processOf(last), hello: helloOf(last) });
+    await answer({ type: 'welcome', sender: processOf(last), heartbeat: heartbeatOf(last) });
     expect(writes.splice(0).map(({ what, finish }) => [what.split(' ')[0], finish()][0])).toEqual([last]);
     await settled();
     expect(writes.map(({ what }) => what)).toEqual(['enrol']);
@@ -51,15 +51,15 @@ describe('a member is let in', () => {
   });
 
   test('with a new store, and tells the others at once that it is enrolled', async () => {
-    const { peers, hellos, welcome, save } = world({ enrolled: false });
-    const last = () => hellos.at(-1)?.message;
+    const { peers, heartbeats, welcome, save } = world({ enrolled: false });
+    const last = () => heartbeats.at(-1)?.message;
     peers.start();
     peers.letJoin(true);
     await welcome('n2');
     await welcome('n3');
-    expect(last()).toMatchObject({ type: 'hello', hello: { enrolled: false } });
+    expect(last()).toMatchObject({ type: 'heartbeat', heartbeat: { enrolled: false } });
     await save();
-    expect(last()).toMatchObject({ type: 'hello', hello: { enrolled: true } });
+    expect(last()).toMatchObject({ type: 'heartbeat', heartbeat: { enrolled: true } });
   });
 
   test('never if saving its enrolment fails', async () => {
@@ -76,13 +76,13 @@ describe('a member is let in', () => {
   });
 
   test('by nobody whom it refuses itself, nor by one that speaks for another', async () => {
-    const { peers, admitted, welcome, answer, helloOf, save } = world({
+    const { peers, admitted, welcome, answer, heartbeatOf, save } = world({
       known: { n2: { storeId: 'lost' } },
     });
     peers.start();
     peers.letJoin(true);
     await welcome('n2');
-    await answer({ type: 'welcome', sender: processOf('n2'), hello: helloOf('n3') });
+    await answer({ type: 'welcome', sender: processOf('n2'), heartbeat: heartbeatOf('n3') });
     await save();
     expect(admitted).toEqual([]);
   });
@@ -97,21 +97,21 @@ describe('a member is let in', () => {
   });
 });
 
-// Otherwise nobody would join where an answer takes longer than the pause between two hellos of a sealed store.
-test('an answer counts that comes after the next hello', async () => {
-  const { peers, hellos, helloOf, save, admitted } = world();
+// Otherwise nobody would join where an answer takes longer than the pause between two heartbeats of a sealed store.
+test('an answer counts that comes after the next heartbeat', async () => {
+  const { peers, heartbeats, heartbeatOf, save, admitted } = world();
   peers.start();
   peers.letJoin(true);
-  const [first] = hellos;
+  const [first] = heartbeats;
   peers.beat();
-  expect([first?.isStopped, hellos.length]).toEqual([false, 2]);
-  const hello = helloOf('n2');
-  first?.answer({ type: 'welcome', sender: hello.credentials, hello });
+  expect([first?.isStopped, heartbeats.length]).toEqual([false, 2]);
+  const heartbeat = heartbeatOf('n2');
+  first?.answer({ type: 'welcome', sender: heartbeat.credentials, heartbeat });
   await settled();
   await save();
   expect(admitted).toHaveLength(1);
   peers.stop();
-  expect(hellos.every(({ isStopped }) => isStopped)).toBe(true);
+  expect(heartbeats.every(({ isStopped }) => isStopped)).toBe(true);
 });
 
 describe('a member that is refused', () => {
@@ -183,45 +183,45 @@ test('what was noted of peers and does not reach the disk stops a member', async
   expect(failures).toContain(broken);
 });
 
-describe('hellos go out', () => {
+describe('heartbeats go out', () => {
   test('to all at the start and at every heartbeat; answers are waited for as long as a peer may be silent', async () => {
-    const { peers, clock, hellos } = world();
+    const { peers, clock, heartbeats } = world();
     peers.start();
-    expect(hellos.map(({ to, message, isStopped }) => [to, message.type, isStopped])).toEqual([
-      [undefined, 'hello', false],
+    expect(heartbeats.map(({ to, message, isStopped }) => [to, message.type, isStopped])).toEqual([
+      [undefined, 'heartbeat', false],
     ]);
     await clock.pass(PEER_SILENT_MS);
-    expect(hellos.map(({ isStopped }) => isStopped)).toEqual([true, false, false, false]);
+    expect(heartbeats.map(({ isStopped }) => isStopped)).toEqual([true, false, false, false]);
   });
 
   test('at once where somebody has just started, as long as it is not let in', async () => {
-    const { peers, hellos, helloOf, meet, welcome } = world();
+    const { peers, heartbeats, heartbeatOf, meet, welcome } = world();
     peers.start();
     peers.letJoin(true);
-    await meet(helloOf('n2'));
-    expect(hellos).toHaveLength(2);
-    await meet(helloOf('n2'));
-    expect(hellos).toHaveLength(2);
+    await meet(heartbeatOf('n2'));
+    expect(heartbeats).toHaveLength(2);
+    await meet(heartbeatOf('n2'));
+    expect(heartbeats).toHaveLength(2);
     await welcome('n2');
-    await meet(helloOf('n3'));
-    expect(hellos).toHaveLength(2);
+    await meet(heartbeatOf('n3'));
+    expect(heartbeats).toHaveLength(2);
   });
 
   test('at once when it first hears a process that it knew before its own restart', async () => {
-    const { peers, hellos, helloOf, meet } = world({ known: { n2: {} } });
+    const { peers, heartbeats, heartbeatOf, meet } = world({ known: { n2: {} } });
     peers.start();
-    await meet(helloOf('n2'));
-    expect(hellos).toHaveLength(2);
+    await meet(heartbeatOf('n2'));
+    expect(heartbeats).toHaveLength(2);
   });
 
   test('to each by itself where a minority hears each other: the others may go on without them, and not listen', async () => {
-    const { peers, clock, hellos } = world({ members: 5, known: { n2: {}, n3: {}, n4: {}, n5: {} } });
+    const { peers, clock, heartbeats } = world({ members: 5, known: { n2: {}, n3: {}, n4: {}, n5: {} } });
     peers.start();
     const beat = async (...heard: string[]) => {
       for (const member of heard) peers.trusts(processOf(member));
-      hellos.length = 0;
+      heartbeats.length = 0;
       await clock.pass(HEARTBEAT_MS);
-      return hellos.map(({ to }) => to);
+      return heartbeats.map(({ to }) => to);
     };
     await clock.pass(PEER_SILENT_MS);
     expect(await beat('n2')).toEqual(['n2', 'n3', 'n4', 'n5']);
@@ -229,13 +229,13 @@ describe('hellos go out', () => {
   });
 
   test('no more once it has stopped', async () => {
-    const { peers, clock, hellos } = world();
+    const { peers, clock, heartbeats } = world();
     peers.start();
     peers.letJoin(true);
     peers.stop();
     expect(clock.timers).toBe(0);
     await clock.pass(3 * HEARTBEAT_MS);
-    expect(hellos.map(({ isStopped }) => isStopped)).toEqual([true]);
+    expect(heartbeats.map(({ isStopped }) => isStopped)).toEqual([true]);
   });
 });
 
@@ -258,9 +258,9 @@ describe('a peer', () => {
     expect(events.map(({ type }) => type)).toEqual(['peer-up', 'peer-down', 'peer-up']);
   });
 
-  test('is up by its hello, too', async () => {
-    const { events, helloOf, meet, statusOf } = world();
-    await meet(helloOf('n2'));
+  test('is up by its heartbeat, too', async () => {
+    const { events, heartbeatOf, meet, statusOf } = world();
+    await meet(heartbeatOf('n2'));
     expect(statusOf('n2')).toMatchObject({ up: true, silentMs: 0 });
     expect(events).toEqual([{ type: 'peer-up', member: 'n2', incarnation: 3 }]);
   });

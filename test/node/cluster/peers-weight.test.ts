@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { HEARTBEAT_MS, processOf, world } from './peers-world.ts';
 
-/** Starts the peers of n1. `beats` lets some of them answer each of several hellos, and returns the weight after each. */
+/** Starts the peers of n1. `beats` lets some of them answer each of several heartbeats, and returns the weight after each. */
 function started(members: number) {
   const made = world({ members });
   made.peers.start();
@@ -20,7 +20,7 @@ function started(members: number) {
 
 type Started = ReturnType<typeof started>;
 
-test('a member has weight from the second unanswered hello of a peer until its next answer', async () => {
+test('a member has weight from the second unanswered heartbeat of a peer until its next answer', async () => {
   const { beats } = started(3);
   expect(await beats(3, ['n2', 'n3'])).toEqual([undefined, false, false]);
   expect(await beats(5, ['n2'])).toEqual([false, true, true, true, true]);
@@ -29,7 +29,7 @@ test('a member has weight from the second unanswered hello of a peer until its n
 
 test.each([
   ['answers', (made: Started) => made.welcome('n3')],
-  ['has restarted', (made: Started) => made.meet(made.helloOf('n3', { incarnation: 9, session: 'later' }))],
+  ['has restarted', (made: Started) => made.meet(made.heartbeatOf('n3', { incarnation: 9, session: 'later' }))],
 ])('a member gives its weight back as soon as the missing peer %s', async (_, comeBack) => {
   const made = started(3);
   made.peers.letJoin(true);

@@ -1,7 +1,7 @@
 import { NotAdmittedError } from '../../../src/common/contract/errors.ts';
 import type { PeerMessage } from '../../../src/common/ports.ts';
 import { Peers } from '../../../src/node/cluster/peers.ts';
-import type { Credentials, Hello, PeerRecord, Refusal } from '../../../src/protocol/membership.ts';
+import type { Credentials, Heartbeat, PeerRecord, Refusal } from '../../../src/protocol/membership.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { settled } from '../../support/member/manual-clock.ts';
 import { processOf as metProcess } from '../../support/member/process.ts';
@@ -36,7 +36,7 @@ export function world({
     new Promise<void>((finish, fail) => {
       writes.push({ what, finish, fail });
     });
-  const helloOf = (member: string, over: Partial<Credentials> = {}, isEnrolled = true): Hello => {
+  const heartbeatOf = (member: string, over: Partial<Credentials> = {}, isEnrolled = true): Heartbeat => {
     return { credentials: processOf(member, over), members: names, enrolled: isEnrolled, remembers: [] };
   };
   const {
@@ -67,7 +67,7 @@ export function world({
     store.peers.set(member, { ...processOf(member), enrolled: true, ...over });
   }
   store.identity = { ...store.identity, epoch };
-  // Probes go to silent peers, and are no part of the hellos.
+  // Probes go to silent peers, and are no part of the heartbeats.
   const { askOne } = context.transport;
   context.transport.askOne = (to, message, ...rest) =>
     message.type === 'probe' ? () => undefined : askOne(to, message, ...rest);
@@ -80,10 +80,10 @@ export function world({
         : [],
     );
 
-  /** A hello comes; its answers are added to the list that is returned. */
-  const hear = async (hello: Hello, sender = hello.credentials) => {
+  /** A heartbeat comes; its answers are added to the list that is returned. */
+  const hear = async (heartbeat: Heartbeat, sender = heartbeat.credentials) => {
     const answers: PeerMessage[] = [];
-    peers.onHello({ type: 'hello', sender, hello }, (answer) => answers.push(answer));
+    peers.onHeartbeat({ type: 'heartbeat', sender, heartbeat }, (answer) => answers.push(answer));
     await settled();
     return answers;
   };
@@ -92,28 +92,28 @@ export function world({
     for (const { finish } of writes.splice(0)) finish();
     await settled();
   };
-  /** A hello comes, and is on the disk. */
-  const meet = async (hello: Hello) => {
-    const answers = await hear(hello);
+  /** A heartbeat comes, and is on the disk. */
+  const meet = async (heartbeat: Heartbeat) => {
+    const answers = await hear(heartbeat);
     await save();
     return answers;
   };
-  /** The last hello is answered. */
+  /** The last heartbeat is answered. */
   const answer = async (message: PeerMessage) => {
     asked.at(-1)?.answer(message);
     await settled();
   };
   /** A process welcomes this one; what that has saved is on the disk. */
-  const welcomeOf = async (hello: Hello) => {
-    await answer({ type: 'welcome', sender: hello.credentials, hello });
+  const welcomeOf = async (heartbeat: Heartbeat) => {
+    await answer({ type: 'welcome', sender: heartbeat.credentials, heartbeat });
     await save();
   };
-  const welcome = (from: string, over: Partial<Credentials> = {}) => welcomeOf(helloOf(from, over));
+  const welcome = (from: string, over: Partial<Credentials> = {}) => welcomeOf(heartbeatOf(from, over));
   const refuse = (from: string, refusal: Refusal, over: Partial<Credentials> = {}) =>
     answer({ type: 'refusal', sender: processOf(from, over), refusal });
   const statusOf = (of: string) => peers.statuses().find(({ member }) => member === of);
   return {
-    ...{ peers, clock, store, events, writes, noted, hellos: asked, admitted, refused, failures, weight },
-    ...{ helloOf, hear, save, meet, answer, welcome, welcomeOf, refuse, statusOf },
+    ...{ peers, clock, store, events, writes, noted, heartbeats: asked, admitted, refused, failures, weight },
+    ...{ heartbeatOf, hear, save, meet, answer, welcome, welcomeOf, refuse, statusOf },
   };
 }

@@ -31,7 +31,12 @@ function told(
     commits: 0,
     ...own,
   };
-  return { type: 'presence', sender, hello: { credentials: sender, members, enrolled: true, remembers: [] }, stage };
+  return {
+    type: 'presence',
+    sender,
+    heartbeat: { credentials: sender, members, enrolled: true, remembers: [] },
+    stage,
+  };
 }
 
 /** The presence of a member whose network is the test. */
@@ -173,7 +178,7 @@ describe('a member that joins', () => {
     const company = told('serving', peer);
     answer(company);
     const remembers = [{ member: 'a1', storeId: 'another-disk', enrolled: true }];
-    answer({ ...company, hello: { ...company.hello, remembers } });
+    answer({ ...company, heartbeat: { ...company.heartbeat, remembers } });
     // What it had said before comes once more.
     answer(company);
     await clock.pass(joinListenMs);
@@ -184,7 +189,7 @@ describe('a member that joins', () => {
     const { clock, presence, joined, hear } = world({ enrolled: false });
     presence.start();
     const message = told('joining', { cluster: 'c', member: 'a1', storeId: 'another', session: 'r', members: ['a1'] });
-    hear({ ...message, hello: { ...message.hello, enrolled: false } });
+    hear({ ...message, heartbeat: { ...message.heartbeat, enrolled: false } });
     await clock.pass(joinListenMs + heartbeatMs);
     expect(joined()).toBe(0);
     await clock.pass(peerSilentMs + heartbeatMs);
@@ -197,7 +202,7 @@ describe('a member that joins', () => {
     const rival = { cluster: 'c', member: 'a1', storeId: 'another', session: 'r', members: ['a1'] };
     const newcomer = (stage: Stage) => {
       const message = told(stage, rival);
-      return { ...message, hello: { ...message.hello, enrolled: false } };
+      return { ...message, heartbeat: { ...message.heartbeat, enrolled: false } };
     };
     hear(newcomer('joining'));
     await clock.pass(joinListenMs + heartbeatMs);
@@ -331,9 +336,9 @@ test('an answer that is of another kind than presence is passed over', () => {
   presence.start();
   hear(told('serving'));
   const { length } = events;
-  const { sender, hello } = told('serving');
-  answer({ type: 'welcome', sender, hello });
-  answer({ type: 'hello', sender: { ...sender, session: 'sb2' }, hello });
+  const { sender, heartbeat } = told('serving');
+  answer({ type: 'welcome', sender, heartbeat });
+  answer({ type: 'heartbeat', sender: { ...sender, session: 'sb2' }, heartbeat });
   expect(presence.clash).toContain('member b1');
   expect(events).toHaveLength(length);
 });

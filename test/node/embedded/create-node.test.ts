@@ -75,7 +75,7 @@ test('garbage on the members’ own subjects is dropped and told of; the next go
   expect(events.filter(({ type }) => type === 'trouble').length).toBeGreaterThan(0);
 });
 
-test('a hello and votes of a process that is not in the membership count for nothing', async () => {
+test('a heartbeat and votes of a process that is not in the membership count for nothing', async () => {
   const identity = { cluster: 'stele', member: 'n9', storeId: 'a-store', epoch: 0, incarnation: 1 };
   const sender = { ...identity, session: sessionOf('a-session'), commits: 0 };
   const at = ballotOf(9, 'n9');
@@ -85,10 +85,19 @@ test('a hello and votes of a process that is not in the membership count for not
       connection.publish(`_register.n1.member.${message.type}.n9`, payload);
     }
   };
-  send({ type: 'hello', sender, hello: { credentials: sender, members: ['n1'], enrolled: true, remembers: [] } });
+  send({
+    type: 'heartbeat',
+    sender,
+    heartbeat: { credentials: sender, members: ['n1'], enrolled: true, remembers: [] },
+  });
   send({ type: 'requests', sender, requests: [{ type: 'prepare', name: 'embedded.5', ballot: at }] });
   const writes = [{ name: 'embedded.5', proposal: proposal('theirs') }];
-  send({ type: 'open', sender, opening: { ballot: ballotOf(0, 'n9'), number: 1, writes, chosen: [] }, awaited: [] });
+  send({
+    type: 'fastAccept',
+    sender,
+    fastAccept: { ballot: ballotOf(0, 'n9'), number: 1, writes, chosen: [] },
+    awaited: [],
+  });
   await connection.flush();
   await expect.poll(() => events).toContainEqual({ type: 'peer-refused', member: 'n9', refusal: 'not-a-member' });
   expect(await settleWrite(client, 'embedded.5', 'v', 'op')).toMatchObject({ outcome: 'won' });

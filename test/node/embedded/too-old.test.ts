@@ -45,19 +45,19 @@ function answersOn(subject: string): string[] {
   return answers;
 }
 
-function sayHello(member: string, session: string): void {
+function sayHeartbeat(member: string, session: string): void {
   const sender = { cluster: 'stele', member, storeId: `of-${member}`, epoch: 0, incarnation: 1, session, commits: 0 };
-  const hello = { credentials: sender, members: MEMBERS, enrolled: true, remembers: [] };
-  const payload = payloadOf({ type: 'hello', sender, hello });
-  // Every release up to 0.10.0 says hello in version 5.
+  const heartbeat = { credentials: sender, members: MEMBERS, enrolled: true, remembers: [] };
+  const payload = payloadOf({ type: 'heartbeat', sender, heartbeat });
+  // Every release up to 0.10.0 sends a heartbeat in version 5.
   payload[0] = 0xd5;
   connection.publish(`_register.@.cluster.hello-6.${member}`, payload, { reply: `_register.${member}.test.1` });
 }
 
 test('a member of 0.3.0 gets no answer and is reported once, while one of 0.10.0 is welcomed', async () => {
   const answers = answersOn('_register.*.test.>');
-  for (let hellos = 0; hellos < 3; hellos += 1) sayHello('n2', '6-s0a1b2c3d4e5f6a7b');
-  sayHello('n3', '6-sr0a1b2c3d4e5f6a7b');
+  for (let heartbeats = 0; heartbeats < 3; heartbeats += 1) sayHeartbeat('n2', '6-s0a1b2c3d4e5f6a7b');
+  sayHeartbeat('n3', '6-sr0a1b2c3d4e5f6a7b');
   await expect.poll(() => answers).toEqual(['_register.n3.test.1.n1 welcome']);
   expect(node.status().peers[0]).toMatchObject({ member: 'n2', up: false, incarnation: null });
   expect(reports).toEqual([['Member n2 runs a release that is too old …', RUNBOOK]]);

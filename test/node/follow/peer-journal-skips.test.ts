@@ -6,7 +6,7 @@ import type { Source } from '../../../src/node/follow/source.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { DECIDED, TestStore, VOTED } from '../../support/member/test-store.ts';
 
-/** Member n1, which has followed the journal of n2 to its end. Each commit of that journal is an opening of the home. */
+/** Member n1, which has followed the journal of n2 to its end. Each commit of that journal is a fast accept of the home. */
 async function world({ isVoter = true } = {}) {
   const [store, peer] = [new TestStore('n1'), new TestStore('n2')];
   const { context, clock } = contextOf();
@@ -34,7 +34,7 @@ test('a journal that has not grown is not asked for, and counts as held at prese
   expect([await follow(1), journal.heldMs, peer.pulls.length]).toEqual([[false], 5, 1]);
 });
 
-describe('new openings in a journal', () => {
+describe('new fast accepts in a journal', () => {
   test('are read a heartbeat later, page by page, by a voter that has missed one', async () => {
     const { store, peer, follow } = await world();
     await store.put(DECIDED, 'a');

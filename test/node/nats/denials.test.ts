@@ -95,12 +95,12 @@ test('a subscription between members that is denied is made again once it is per
   const { events } = await embedding.node(await embedding.connect({ ...LASTING, user: 'member', pass: 'member' }));
   await expect.poll(() => troublesIn(events).join()).toContain('receives no messages from other members');
   await embedding.server.reload(configOf(needed()));
-  const hello = () =>
+  const heartbeat = () =>
     client
       .request('_register.n1.member.nonsense.n2', 'x', { timeout: 300 })
       .catch((error: { code?: string }) => error.code);
   // Nobody answers nonsense; that it is heard shows in that NATS no longer says that nobody is there.
-  await expect.poll(hello, { interval: 200 }).toBe('TIMEOUT');
+  await expect.poll(heartbeat, { interval: 200 }).toBe('TIMEOUT');
 });
 
 test.each([

@@ -40,13 +40,13 @@ describe('at the least that a member starts with', () => {
       commits: number,
     };
     const remembers = members.slice(1).map((peer) => ({ member: peer, storeId: 's'.repeat(64), enrolled: true }));
-    for (const type of ['hello', 'welcome'] as const) {
-      const hello = payloadOf({
+    for (const type of ['heartbeat', 'welcome'] as const) {
+      const heartbeat = payloadOf({
         type,
         sender: credentials,
-        hello: { credentials, members, enrolled: true, remembers },
+        heartbeat: { credentials, members, enrolled: true, remembers },
       });
-      expect(hello.length).toBeLessThanOrEqual(PAYLOAD_BYTES_MIN);
+      expect(heartbeat.length).toBeLessThanOrEqual(PAYLOAD_BYTES_MIN);
     }
     const world = await startServiceWorld({ config: `max_payload: ${PAYLOAD_BYTES_MIN}` });
     onTestFinished(() => world.close());

@@ -78,11 +78,11 @@ const replies = fc.constantFrom(
   ...['register.write.stolen', 'register.decided.x', '_register.n1.s.1', '_register.@.stored.a', '$JS.API.INFO'],
 );
 const STRANGER = { ...SENDER, member: 'n9' };
-const HELLO = { credentials: STRANGER, members: ['n9'], enrolled: true, remembers: [] };
+const HEARTBEAT = { credentials: STRANGER, members: ['n9'], enrolled: true, remembers: [] };
 const MESSAGES: readonly PeerMessage[] = [
   { type: 'requests', sender: STRANGER, requests: [{ type: 'query', name: 'a' }] },
   { type: 'probe', sender: STRANGER },
-  { type: 'hello', sender: STRANGER, hello: HELLO },
+  { type: 'heartbeat', sender: STRANGER, heartbeat: HEARTBEAT },
   { type: 'seal', sender: STRANGER, epoch: 7 },
 ];
 const payloads = fc.oneof(

@@ -142,8 +142,8 @@ describe('the transport', () => {
   test('hands over what is told to everyone, to the sender’s namesakes too, and every answer to it', async () => {
     const peers = [await startPeer('n1', 'a'), await startPeer('n1', 'b'), await startPeer('n2')] as const;
     const presenceOf = (member: string): Presence => {
-      const hello = { credentials: sender(member), members: ['n1'], enrolled: true, remembers: [] };
-      return { type: 'presence', sender: sender(member), hello, stage: 'joining' };
+      const heartbeat = { credentials: sender(member), members: ['n1'], enrolled: true, remembers: [] };
+      return { type: 'presence', sender: sender(member), heartbeat, stage: 'joining' };
     };
     const presence = presenceOf('n1');
     const answers: PeerMessage[] = [];
@@ -260,24 +260,24 @@ describe('the transport', () => {
   test('carries a batch of exactly the largest payload, and drops and reports one that is a byte larger', async () => {
     suspendTracing();
     const [n1, n2] = [await startPeer('n1'), await startPeer('n2')];
-    const opening = (valueBytes: number): PeerMessage => {
+    const fastAccept = (valueBytes: number): PeerMessage => {
       const writes = [{ name: 'a', proposal: { opId: 'o', value: new Uint8Array(valueBytes) } }];
       return {
-        type: 'open',
+        type: 'fastAccept',
         sender: sender('n1'),
-        opening: { ballot: { ...BALLOT, round: 0 }, number: 1, writes, chosen: [] },
+        fastAccept: { ballot: { ...BALLOT, round: 0 }, number: 1, writes, chosen: [] },
         awaited: [],
       };
     };
     // Of a size whose length takes as many bytes as that of the largest.
-    const most = 1_000_000 + n1.transport.payloadBytesMax - payloadOf(opening(1_000_000)).length;
-    n1.transport.tell(opening(most + 1));
+    const most = 1_000_000 + n1.transport.payloadBytesMax - payloadOf(fastAccept(1_000_000)).length;
+    n1.transport.tell(fastAccept(most + 1));
     expect(n1.garbage).toMatchObject([
       { subject: '_register.@.cluster.open.n1', reason: expect.stringMatching(/1048577 bytes.*1048576/) },
     ]);
-    n1.transport.tell(opening(most));
+    n1.transport.tell(fastAccept(most));
     await expect.poll(() => n2.received.length).toBe(1);
-    expect(Buffer.compare(payloadOf(n2.received[0] as PeerMessage), payloadOf(opening(most)))).toBe(0);
+    expect(Buffer.compare(payloadOf(n2.received[0] as PeerMessage), payloadOf(fastAccept(most)))).toBe(0);
     expect(n1.garbage).toHaveLength(1);
   });
 
@@ -302,12 +302,12 @@ describe('the transport', () => {
     for (const [index, size] of sizes.entries()) {
       const value = new Uint8Array(size).fill(index);
       const writes = ['a', 'b'].map((name) => ({ name, proposal: { opId: `o${index}`, value } }));
-      const opening = { ballot: { ...BALLOT, round: 0 }, number: 1, writes, chosen: [] };
-      n1.transport.tell({ type: 'open', sender: sender('n1'), opening, awaited: [] });
+      const fastAccept = { ballot: { ...BALLOT, round: 0 }, number: 1, writes, chosen: [] };
+      n1.transport.tell({ type: 'fastAccept', sender: sender('n1'), fastAccept, awaited: [] });
     }
     await expect.poll(() => n2.received.length).toBe(sizes.length);
     const wrong = n2.received.filter((message, index) => {
-      const writes = message.type === 'open' ? message.opening.writes : [];
+      const writes = message.type === 'fastAccept' ? message.fastAccept.writes : [];
       const isRight = (value: Uint8Array) =>
         value.length === sizes[index] && value.every((byte) => byte === index % 256);
       return writes.length !== 2 || !writes.every(({ proposal }) => isRight(proposal.value));
@@ -375,12 +375,12 @@ describe('the transport', () => {
   test('reports a member of another version once, and again if it comes back after it spoke this one', async () => {
     const n1 = await startPeer('n1');
     const n2 = await connectHere();
-    const hello: PeerMessage = {
-      type: 'hello',
+    const heartbeat: PeerMessage = {
+      type: 'heartbeat',
       sender: sender('n2'),
-      hello: { credentials: sender('n2'), members: MEMBERS, enrolled: true, remembers: [] },
+      heartbeat: { credentials: sender('n2'), members: MEMBERS, enrolled: true, remembers: [] },
     };
-    const ours = payloadOf(hello);
+    const ours = payloadOf(heartbeat);
     const later = Uint8Array.of((ours[0] ?? 0) + 1, ...ours.subarray(1));
     const garbageAfter = async (payloads: readonly Uint8Array[]) => {
       n1.garbage.length = 0;
@@ -419,11 +419,11 @@ describe('the transport', () => {
     n3.publish('_register.n1.session-of-n1.1.n3', payloadOf(held('n2', 'forged')));
     n3.publish('_register.n2.member.requests.n3', payloadOf(query('n1', 'forged')));
     n3.publish('_register.@.cluster.requests.n3', payloadOf(query('n1', 'forged')));
-    const hello = { credentials: sender('n1'), members: MEMBERS, enrolled: true, remembers: [] };
-    n3.publish('_register.@.cluster.hello.n3', payloadOf({ type: 'hello', sender: sender('n3'), hello }));
+    const heartbeat = { credentials: sender('n1'), members: MEMBERS, enrolled: true, remembers: [] };
+    n3.publish('_register.@.cluster.hello.n3', payloadOf({ type: 'heartbeat', sender: sender('n3'), heartbeat }));
     n3.publish(
       '_register.@.prefix.presence.n3',
-      payloadOf({ type: 'presence', sender: sender('n1'), hello, stage: 'serving' }),
+      payloadOf({ type: 'presence', sender: sender('n1'), heartbeat, stage: 'serving' }),
     );
     await expect.poll(() => [n1.garbage.length, n2.garbage.length]).toEqual([4, 4]);
     for (const { reason } of [...n1.garbage, ...n2.garbage]) {

@@ -175,7 +175,7 @@ describe('a write that is answered won', () => {
     expect(await during(2_000)).toEqual(['a']);
   });
 
-  test('in another region is announced if its opener stays silent', async () => {
+  test('in another region is announced if its fast proposer stays silent', async () => {
     const { announcer, during } = await world({ region: 'west', behindMs: null });
     for (const name of ['a', 'b']) announcer.onWon(name, decide(name).decision);
     announcer.onTold([decide('a')]);

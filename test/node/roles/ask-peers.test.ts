@@ -6,15 +6,15 @@ import { NO_BALLOT } from '../../../src/protocol/ballot.ts';
 import type { Credentials } from '../../../src/protocol/membership.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { processOf, sessionOf } from '../../support/member/process.ts';
-import { openingOf } from './messenger-world.ts';
+import { fastAcceptOf } from './messenger-world.ts';
 
 const sender = processOf('n1');
 const peers = { trusts: ({ session }: Credentials) => session !== sessionOf('of-a-stranger') };
 
-const REPORT = { region: null, isLeader: false, isOpening: false };
+const REPORT = { region: null, isLeader: false, isFastPath: false };
 const QUESTIONS = [
   [{ type: 'requests', sender, requests: [] }, 'replies'],
-  [{ type: 'open', sender, opening: openingOf('r'), awaited: [] }, 'opened'],
+  [{ type: 'fastAccept', sender, fastAccept: fastAcceptOf('r'), awaited: [] }, 'fastAccepted'],
   [{ type: 'raise', sender, ballot: NO_BALLOT }, 'floor'],
   [{ type: 'seal', sender, epoch: 1 }, 'sealed'],
   [{ type: 'probe', sender }, 'charge'],
@@ -28,7 +28,7 @@ function allAnswers(): PeerMessage[] {
   const senders = [processOf('n2', { session: 'of-a-stranger' }), processOf('n2'), processOf('n3')];
   return senders.flatMap((from): PeerMessage[] => [
     { type: 'replies', sender: from, replies: [] },
-    { type: 'opened', sender: from, opened: { number: 1, refusals: [] } },
+    { type: 'fastAccepted', sender: from, fastAccepted: { number: 1, refusals: [] } },
     { type: 'floor', sender: from, report: { floor: NO_BALLOT, commit: 0 } },
     { type: 'sealed', sender: from, follows: [] },
     { type: 'charge', sender: from, hasWriter: true },

@@ -4,11 +4,11 @@ import { DiskSpeed } from '../../../src/node/roles/disk-speed.ts';
 function world() {
   const speed = new DiskSpeed();
   let nowMs = 0;
-  /** Saves one opening after the other, with a short pause after each. */
+  /** Saves one fast accept after the other, with a short pause after each. */
   const save = (count: number, tookMs: number, othersMs = Number.POSITIVE_INFINITY) => {
     for (let at = 0; at < count; at += 1) {
       speed.noteSave(nowMs, nowMs + tookMs);
-      speed.noteOpening(othersMs);
+      speed.noteFastAccept(othersMs);
       nowMs += tookMs + 50;
     }
     return [speed.slowMs, speed.isOutpaced];

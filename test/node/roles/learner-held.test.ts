@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { DecisionCache } from '../../../src/node/roles/decision-cache.ts';
 import { Learner } from '../../../src/node/roles/learner.ts';
 import { seriesOf } from '../../../src/protocol/learner.ts';
-import type { Opening, Reply } from '../../../src/protocol/messages.ts';
+import type { FastAccept, Reply } from '../../../src/protocol/messages.ts';
 import { registerOfEpoch } from '../../../src/protocol/register.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { VOTED } from '../../support/member/test-store.ts';
@@ -10,8 +10,8 @@ import { ballotOf, decide, NAME, proposal } from '../../support/paxos.ts';
 
 const FLOOR = ballotOf(2, 'n2');
 const writes = ['a', 'b'].map((name) => ({ name, proposal: proposal('v') }));
-const OPENING: Opening = { ballot: FLOOR, number: 1, writes, chosen: [] };
-const NOTICE: Opening = { ...OPENING, writes: [], chosen: [1] };
+const FAST_ACCEPT: FastAccept = { ballot: FLOOR, number: 1, writes, chosen: [] };
+const NOTICE: FastAccept = { ...FAST_ACCEPT, writes: [], chosen: [1] };
 
 function world() {
   const { context, store } = contextOf();
@@ -24,21 +24,24 @@ function world() {
     tasks: { onDecided: (name) => learned.push(name) },
     reconfiguration: { onDecided: (name) => ofEpochs.push(name) },
   });
-  learner.onOpening(OPENING);
+  learner.onFastAccept(FAST_ACCEPT);
   return { store, decisions, learner, learned, ofEpochs };
 }
 
 describe.each<[string, (learner: Learner, replies: readonly Reply[]) => unknown]>([
   [
     'saves it and then hears that it was chosen',
-    (one, replies) => [one.onSaved(OPENING, replies), one.onChosenNotice(NOTICE)],
+    (one, replies) => [one.onSaved(FAST_ACCEPT, replies), one.onChosenNotice(NOTICE)],
   ],
   [
     'hears that it was chosen and then saves it',
-    (one, replies) => [one.onChosenNotice(NOTICE), one.onSaved(OPENING, replies)],
+    (one, replies) => [one.onChosenNotice(NOTICE), one.onSaved(FAST_ACCEPT, replies)],
   ],
-  ['saves it and gets it chosen itself', (one, replies) => [one.onSaved(OPENING, replies), one.onOwnChosen(OPENING)]],
-])('a member holds an opening if it %s', (_, learn) => {
+  [
+    'saves it and gets it chosen itself',
+    (one, replies) => [one.onSaved(FAST_ACCEPT, replies), one.onOwnChosen(FAST_ACCEPT)],
+  ],
+])('a member holds a fast accept if it %s', (_, learn) => {
   test.each([
     ['having accepted every write', ['a', 'b'], true],
     ['but not if it has rejected a write', ['a'], false],
@@ -67,15 +70,15 @@ test('tasks get every decision, and a change of members only those of epochs', (
   expect([learned, ofEpochs]).toEqual([[NAME, epoch], [epoch]]);
 });
 
-test('a forwarder holds an opening once it has counted a quorum that includes its own saved vote', () => {
+test('a forwarder holds a fast accept once it has counted a quorum that includes its own saved vote', () => {
   const { learner, learned } = world();
-  const opened = { number: 1, refusals: [] };
+  const fastAccepted = { number: 1, refusals: [] };
   learner.onSaved(
-    OPENING,
+    FAST_ACCEPT,
     writes.map(({ name }) => ({ type: 'accepted', name, ballot: FLOOR })),
   );
-  learner.onVote(FLOOR, 'n1', opened);
+  learner.onVote(FLOOR, 'n1', fastAccepted);
   expect(learned).toEqual([]);
-  learner.onVote(FLOOR, 'n2', opened);
+  learner.onVote(FLOOR, 'n2', fastAccepted);
   expect([learned, learner.held.has(seriesOf(FLOOR), 1, 1)]).toEqual([['a', 'b'], true]);
 });

@@ -3,11 +3,11 @@ import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import { BatchWindow } from '../../../src/node/roles/flow/batch-window.ts';
 import {
   ENTRY_OVERHEAD_BYTES,
+  fastAcceptLimits,
   fitsMessage,
-  fittingOpened,
-  openingLimits,
+  fittingFastAccepted,
 } from '../../../src/node/roles/message-limits.ts';
-import type { Opened } from '../../../src/protocol/messages.ts';
+import type { FastAccepted } from '../../../src/protocol/messages.ts';
 import { ManualClock } from '../../support/member/manual-clock.ts';
 import { ballotOf } from '../../support/paxos.ts';
 
@@ -19,7 +19,7 @@ const BATCH_WINDOW = new BatchWindow({
 
 test('a batch has no more bytes than is set, nor than one message carries now, with room for what is around it', () => {
   const transport = { payloadBytesMax: 1_048_576 };
-  const limits = openingLimits({ ...DEFAULT_SETTINGS, batchBytesMax: 100_000 }, transport, BATCH_WINDOW);
+  const limits = fastAcceptLimits({ ...DEFAULT_SETTINGS, batchBytesMax: 100_000 }, transport, BATCH_WINDOW);
   expect(limits.batchBytesMax).toBe(100_000);
   transport.payloadBytesMax = 50_000;
   expect(limits.batchBytesMax).toBeLessThan(50_000 - 1_000);
@@ -28,13 +28,13 @@ test('a batch has no more bytes than is set, nor than one message carries now, w
 
 test('a value can be told where a batch of it alone could be, and not where it is one byte longer', () => {
   const transport = { payloadBytesMax: 50_000 };
-  const { batchBytesMax } = openingLimits(DEFAULT_SETTINGS, transport, BATCH_WINDOW);
+  const { batchBytesMax } = fastAcceptLimits(DEFAULT_SETTINGS, transport, BATCH_WINDOW);
   expect([0, 1].map((more) => fitsMessage(batchBytesMax + more, transport))).toEqual([true, false]);
 });
 
-test('as many openings are under way as is set, and as many full ones', () => {
+test('as many fast accepts are under way as is set, and as many full ones', () => {
   const settings = { ...DEFAULT_SETTINGS, openingsInFlightMax: 7, fullBatchesInFlightMax: 5 };
-  const limits = openingLimits(settings, { payloadBytesMax: 1_048_576 }, BATCH_WINDOW);
+  const limits = fastAcceptLimits(settings, { payloadBytesMax: 1_048_576 }, BATCH_WINDOW);
   expect(limits).toMatchObject({ batchesInFlightMax: 7, fullBatchesInFlightMax: 5 });
 });
 
@@ -47,17 +47,17 @@ function decisionOf(bytes: number) {
   };
 }
 
-describe('an opened that has to fit', () => {
-  const OPENING = ballotOf(0, 'n1');
+describe('an answer to a fast accept that has to fit', () => {
+  const FAST_ACCEPT = ballotOf(0, 'n1');
   const NAME = 'n'.repeat(72);
   /** What a refusal takes beside its decision: 200 bytes. */
-  const decided = (bytes: number): Opened['refusals'][number] => ({
+  const decided = (bytes: number): FastAccepted['refusals'][number] => ({
     type: 'decided',
     name: NAME,
     decision: decisionOf(bytes + ENTRY_OVERHEAD_BYTES),
   });
-  const types = (bytesMax: number, ...refusals: Opened['refusals'][number][]) =>
-    fittingOpened({ number: 3, refusals }, OPENING, bytesMax).refusals.map(({ type }) => type);
+  const types = (bytesMax: number, ...refusals: FastAccepted['refusals'][number][]) =>
+    fittingFastAccepted({ number: 3, refusals }, FAST_ACCEPT, bytesMax).refusals.map(({ type }) => type);
 
   test('carries decisions to the last byte, of which every refusal and every id takes some', () => {
     expect(types(1_000, decided(300), decided(300))).toEqual(['decided', 'decided']);
@@ -69,7 +69,7 @@ describe('an opened that has to fit', () => {
   });
 
   test('leaves a refusal that is no decision as it is', () => {
-    const rejected = { type: 'rejected', name: NAME, ballot: OPENING, promised: ballotOf(9, 'n3') } as const;
-    expect(fittingOpened({ number: 3, refusals: [rejected] }, OPENING, 1).refusals).toEqual([rejected]);
+    const rejected = { type: 'rejected', name: NAME, ballot: FAST_ACCEPT, promised: ballotOf(9, 'n3') } as const;
+    expect(fittingFastAccepted({ number: 3, refusals: [rejected] }, FAST_ACCEPT, 1).refusals).toEqual([rejected]);
   });
 });

@@ -12,21 +12,21 @@ import { DecisionCache } from '../../../src/node/roles/decision-cache.ts';
 import { Learner } from '../../../src/node/roles/learner.ts';
 import { Messenger } from '../../../src/node/roles/messenger.ts';
 import { Router, type RouterParts } from '../../../src/node/router.ts';
-import type { Opening, Reply } from '../../../src/protocol/messages.ts';
+import type { FastAccept, Reply } from '../../../src/protocol/messages.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { processOf } from '../../support/member/process.ts';
 import { ballotOf, proposal } from '../../support/paxos.ts';
 
 const MEMBERS = ['n1', 'n2', 'n3'];
 
-/** The first opening of n1, of these names. */
-export function openingOf(...names: string[]): Opening {
+/** The first fast accept of n1, of these names. */
+export function fastAcceptOf(...names: string[]): FastAccept {
   const writes = names.map((name) => ({ name, proposal: proposal('v') }));
   return { ballot: ballotOf(0, 'n1', 3), number: 1, writes, chosen: [] };
 }
 
-/** The replies of an acceptor that accepts all of an opening. */
-export function acceptedOf({ ballot, writes }: Opening): Reply[] {
+/** The replies of an acceptor that accepts all of a fast accept. */
+export function acceptedOf({ ballot, writes }: FastAccept): Reply[] {
   return writes.map(({ name }) => ({ type: 'accepted', name, ballot }));
 }
 
@@ -81,7 +81,7 @@ export function world({
     taken: { operations: 0, bytes: 0 },
     writePassed: (name, _, done) => void passed.set(name, done),
   };
-  const regions = { isOpening: true, questions: 0, hear: () => void ++regions.questions };
+  const regions = { isFastPath: true, questions: 0, hear: () => void ++regions.questions };
   const parts = {
     peers,
     presence,

@@ -1,21 +1,21 @@
 import { describe, expect, test } from 'vitest';
-import type { Decide, Opening, Reply } from '../../../src/protocol/messages.ts';
+import type { Decide, FastAccept, Reply } from '../../../src/protocol/messages.ts';
 import { settled } from '../../support/member/manual-clock.ts';
 import { processOf } from '../../support/member/process.ts';
 import { ballotOf, proposal } from '../../support/paxos.ts';
-import { openingOf, world } from './messenger-world.ts';
+import { fastAcceptOf, world } from './messenger-world.ts';
 
 const DECISION = { ballot: ballotOf(1, 'n1', 3), proposal: proposal('v') };
 const DECIDES: readonly Decide[] = [{ type: 'decide', name: 'r', decision: DECISION }];
 const HELD: Reply = { type: 'held', name: 'r', accepted: null };
 const ACCEPTED: Reply = { type: 'accepted', name: 'r', ballot: ballotOf(0, 'n1', 3) };
 
-/** The home opens; returns who has answered, how often its own vote was saved, and how to stop listening. */
-function opening({ messenger }: ReturnType<typeof world>, opened: Opening) {
+/** The home fast-proposes; returns who has answered, how often its own vote was saved, and how to stop listening. */
+function fastAccept({ messenger }: ReturnType<typeof world>, fastAccepted: FastAccept) {
   const heard: string[] = [];
   const saves: string[] = [];
-  const stop = messenger.askOpening(
-    opened,
+  const stop = messenger.askFastAccept(
+    fastAccepted,
     [],
     (from) => heard.push(from),
     () => saves.push('saved'),
@@ -48,11 +48,11 @@ describe('a question', () => {
   });
 });
 
-describe('an opening', () => {
+describe('a fast accept', () => {
   test('leaves before the own vote is saved, which counts once it is', async () => {
     const home = world({ self: 'n1' });
-    const { heard, saves } = opening(home, openingOf('r'));
-    expect(home.asked.map(({ to, message }) => [to, message.type])).toEqual([[undefined, 'open']]);
+    const { heard, saves } = fastAccept(home, fastAcceptOf('r'));
+    expect(home.asked.map(({ to, message }) => [to, message.type])).toEqual([[undefined, 'fastAccept']]);
     expect([heard, saves]).toEqual([[], []]);
     await settled();
     home.jobs[0]?.respond([ACCEPTED]);
@@ -62,8 +62,8 @@ describe('an opening', () => {
   test('has the own refusal heard like that of another', async () => {
     const home = world({ self: 'n1' });
     const heard: unknown[] = [];
-    home.messenger.askOpening(
-      openingOf('r'),
+    home.messenger.askFastAccept(
+      fastAcceptOf('r'),
       [],
       (from, { refusals }) => heard.push([from, refusals.map(({ name }) => name)]),
       () => undefined,
@@ -71,7 +71,11 @@ describe('an opening', () => {
     const refusal: Reply = { type: 'rejected', name: 'r', ballot: ballotOf(0, 'n1', 3), promised: ballotOf(1, 'n2') };
     await settled();
     home.jobs[0]?.respond([refusal]);
-    home.asked[0]?.answer({ type: 'opened', sender: processOf('n3'), opened: { number: 1, refusals: [refusal] } });
+    home.asked[0]?.answer({
+      type: 'fastAccepted',
+      sender: processOf('n3'),
+      fastAccepted: { number: 1, refusals: [refusal] },
+    });
     expect(heard).toEqual([
       ['n1', ['r']],
       ['n3', ['r']],
@@ -80,7 +84,7 @@ describe('an opening', () => {
 
   test('is heard of no more by whoever wants no more answers, while its save is noted all the same', async () => {
     const home = world({ self: 'n1' });
-    const { heard, saves, stop } = opening(home, openingOf('r'));
+    const { heard, saves, stop } = fastAccept(home, fastAcceptOf('r'));
     stop();
     await settled();
     home.jobs[0]?.respond([ACCEPTED]);
@@ -90,8 +94,8 @@ describe('an opening', () => {
 
   test('of news alone is told to the others, and not asked of anybody', () => {
     const { messenger, told, asked, jobs } = world({ self: 'n1' });
-    messenger.sendChosenNotice({ ...openingOf(), chosen: [1] });
-    expect(told).toMatchObject([{ type: 'open', sender: processOf('n1'), opening: { chosen: [1] } }]);
+    messenger.sendChosenNotice({ ...fastAcceptOf(), chosen: [1] });
+    expect(told).toMatchObject([{ type: 'fastAccept', sender: processOf('n1'), fastAccept: { chosen: [1] } }]);
     expect([asked, jobs]).toEqual([[], []]);
   });
 });
@@ -112,12 +116,12 @@ describe('decisions', () => {
   });
 });
 
-test('only the answer "opened" of an admitted process is a vote on an opening', () => {
+test('only the answer "fastAccepted" of an admitted process is a vote on a fast accept', () => {
   const made = world({ self: 'n1' });
-  const { heard } = opening(made, openingOf('r'));
-  const opened = { number: 1, refusals: [] };
-  made.asked[0]?.answer({ type: 'opened', sender: processOf('n2', { session: 'not-admitted' }), opened });
+  const { heard } = fastAccept(made, fastAcceptOf('r'));
+  const fastAccepted = { number: 1, refusals: [] };
+  made.asked[0]?.answer({ type: 'fastAccepted', sender: processOf('n2', { session: 'not-admitted' }), fastAccepted });
   made.asked[0]?.answer({ type: 'replies', sender: processOf('n2'), replies: [ACCEPTED] });
-  made.asked[0]?.answer({ type: 'opened', sender: processOf('n3'), opened });
+  made.asked[0]?.answer({ type: 'fastAccepted', sender: processOf('n3'), fastAccepted });
   expect(heard).toEqual(['n3']);
 });

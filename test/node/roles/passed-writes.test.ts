@@ -3,7 +3,7 @@ import type { PeerMessage } from '../../../src/common/ports.ts';
 import { settled } from '../../support/member/manual-clock.ts';
 import { processOf } from '../../support/member/process.ts';
 import { accepted, proposal } from '../../support/paxos.ts';
-import { acceptedOf, openingOf, world } from './messenger-world.ts';
+import { acceptedOf, fastAcceptOf, world } from './messenger-world.ts';
 
 const DECISION = accepted('0/n1/3', 'v');
 const WON = { outcome: 'won', decision: DECISION } as const;
@@ -12,7 +12,7 @@ function passOf(member: string, ...names: string[]): PeerMessage {
   return { type: 'pass', sender: processOf(member), writes: names.map((name) => ({ name, proposal: proposal('v') })) };
 }
 
-describe('the member that opens', () => {
+describe('the member that fast-proposes', () => {
   const repliesIn = (answers: readonly PeerMessage[]) => answers.map((one) => one.type === 'replies' && one.replies);
   const decided = (name: string) => ({ type: 'decided', name, decision: DECISION });
 
@@ -46,20 +46,20 @@ describe('the member that opens', () => {
     expect(repliesIn(answers)).toEqual([[decided('a')], [], [], []]);
   });
 
-  test('declines all once it opens no more, and ignores a process that it has not admitted', () => {
+  test('declines all once it fast-proposes no more, and ignores a process that it has not admitted', () => {
     const { receive, passed, answers, regions } = world({ self: 'n1' });
     receive({ ...passOf('n3', 'a'), sender: processOf('n3', { session: 'other' }) });
-    regions.isOpening = false;
+    regions.isFastPath = false;
     receive(passOf('n3', 'b'));
     expect([passed.size, repliesIn(answers)]).toEqual([0, [[]]]);
   });
 
   test('sends its vote to the members that wait, once it is saved', async () => {
     const { receive, passed, messenger, jobs, asked, told, toldTo } = world({ self: 'n1' });
-    const opening = openingOf('a');
+    const fastAccept = fastAcceptOf('a');
     const open = () =>
-      messenger.askOpening(
-        opening,
+      messenger.askFastAccept(
+        fastAccept,
         ['n2'],
         () => undefined,
         () => undefined,
@@ -70,8 +70,13 @@ describe('the member that opens', () => {
     open()();
     await settled();
     expect([asked[0]?.message, told]).toMatchObject([{ awaited: [], forwarders: ['n3'] }, []]);
-    jobs[0]?.respond(acceptedOf(opening));
-    const vote = { type: 'vote', sender: processOf('n1'), ballot: opening.ballot, opened: { number: 1, refusals: [] } };
+    jobs[0]?.respond(acceptedOf(fastAccept));
+    const vote = {
+      type: 'vote',
+      sender: processOf('n1'),
+      ballot: fastAccept.ballot,
+      fastAccepted: { number: 1, refusals: [] },
+    };
     expect([told, toldTo]).toEqual([[vote], ['n3']]);
     passed.get('a')?.(WON);
     open();
@@ -82,7 +87,7 @@ describe('the member that opens', () => {
 test('another member sends its vote to the forwarders but itself, and only in a cluster of more than three', () => {
   const recipientsAmong = (members: string[]) => {
     const { messenger, toldTo } = world({ members });
-    messenger.shareVote(openingOf('a'), { number: 1, refusals: [] }, ['n2', 'n3']);
+    messenger.shareVote(fastAcceptOf('a'), { number: 1, refusals: [] }, ['n2', 'n3']);
     return toldTo;
   };
   expect([recipientsAmong(['n1', 'n2', 'n3']), recipientsAmong(['n1', 'n2', 'n3', 'n4'])]).toEqual([[], ['n3']]);

@@ -3,8 +3,8 @@ import type { OwnTerm } from '../../../src/recipes/index.ts';
 import { sleep } from '../../faults/simulation/service/clients/sleep.ts';
 import { VirtualProcess } from '../../faults/simulation/service/virtual-process.ts';
 import type { Timeline } from '../../faults/simulation/timeline.ts';
+import { SETTLES, type Stint } from './checker.ts';
 import type { Election } from './election.ts';
-import { SETTLES, type Stint } from './judge.ts';
 
 export interface Traits {
   /** The default of `lead` unless given. */

@@ -5,7 +5,7 @@ import type { Subscriber } from '../../faults/simulation/service/nats/simulated-
 import { type ClientHost, ServiceWorld } from '../../faults/simulation/service/service-world.ts';
 import { withVirtualGlobals } from '../../faults/simulation/service/virtual-process.ts';
 import { Candidate, type Traits } from './candidate.ts';
-import { LEADER_STAYS, NO_WRITES, SOMEBODY_LEADS, type Stint, type Violation, violationsIn } from './judge.ts';
+import { LEADER_STAYS, NO_WRITES, SOMEBODY_LEADS, type Stint, type Violation, violationsIn } from './checker.ts';
 
 export type Scene = (election: Election) => Promise<void>;
 
@@ -31,7 +31,7 @@ export class Election {
   readonly #candidates: Candidate[] = [];
   #operator: ClientHost | undefined;
 
-  /** Plays a scene, and judges it. Equal arguments give equal runs. */
+  /** Plays a scene, and checks it. Equal arguments give equal runs. */
   static play(seed: number, scene: Scene, play: Play = {}): Promise<Election> {
     const election = new Election(seed, play);
     const { world } = election;

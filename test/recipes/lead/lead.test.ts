@@ -238,7 +238,7 @@ test('typed registers, a cache and a codec make no difference', async () => {
 test.each<[string, (given: unknown[]) => unknown[]]>([
   ['The argument registers', (given) => given.with(0, undefined)],
   ['The argument registers', (given) => given.with(0, { read: () => undefined })],
-  ['The name of the office', (given) => given.with(1, undefined)],
+  ['The name of the election', (given) => given.with(1, undefined)],
   ['ill-formed', (given) => given.with(1, 'billing.*')],
   ['at most 200 characters', (given) => given.with(1, 'b'.repeat(201))],
   ['The work is a promise', (given) => given.with(2, Promise.resolve())],

@@ -1,9 +1,9 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { Election } from './election.ts';
-import { MISTAKES, seedThatShows } from './mistakes.ts';
 import { playWithProcesses } from './processes.ts';
 import { underRandomFaults } from './random-faults.ts';
 import { SCENES } from './scenes.ts';
+import { SEEDED_BUGS, seedThatShows } from './seeded-bugs.ts';
 
 function positive(text: string): number {
   if (!(Number(text) > 0)) throw new InvalidArgumentError('It must be a number above 0.');
@@ -18,12 +18,12 @@ const flags = new Command('npm run test:lead --')
   .option('--trace', 'print what happens')
   .option('--scenes', 'play each directed scene instead of random faults')
   .option('--processes', 'use real processes, members and NATS instead; run "npm run build" first')
-  .option('--mistakes', 'only check that the judge finds each planted mistake')
+  .option('--mistakes', 'only check that the checker finds each seeded bug')
   .parse()
   .opts<{ minutes: number; seed: number; runs: number; [flag: string]: unknown }>();
 
-async function findMistakes(): Promise<void> {
-  for (const mistake of MISTAKES) {
+async function findSeededBugs(): Promise<void> {
+  for (const mistake of SEEDED_BUGS) {
     const seed = await seedThatShows(mistake);
     console.log(`${seed === undefined ? 'NOT FOUND' : `found with seed ${seed}`}: ${mistake.name}`);
     if (seed === undefined) process.exitCode = 1;
@@ -66,4 +66,4 @@ async function runSeeds(): Promise<void> {
   process.exitCode = 1;
 }
 
-await (flags.mistakes ? findMistakes() : runSeeds());
+await (flags.mistakes ? findSeededBugs() : runSeeds());

@@ -9,9 +9,9 @@ import { type Cluster, startCluster } from '../../support/cluster.ts';
 import { nodeArguments } from '../../support/command.ts';
 import { Undo } from '../../support/undo.ts';
 import { openWire, type Wire } from '../../support/wire.ts';
-import { SETTLES, SOMEBODY_LEADS, type Stint, type Violation, violationsIn } from './judge.ts';
+import { SETTLES, SOMEBODY_LEADS, type Stint, type Violation, violationsIn } from './checker.ts';
 
-/* The judge of the simulation, for processes with a real NATS server and real members. Their clocks do not drift. */
+/* The checker of the simulation, for processes with a real NATS server and real members. Their clocks do not drift. */
 
 const ELECTION_NAME = 'billing';
 const LEASES_MS = [1_000, 2_000];
@@ -121,7 +121,7 @@ const FAULTS: Readonly<Record<string, (stage: Stage) => Promise<unknown>>> = {
 };
 
 /**
- * Brings each fault once to three candidates, in an order that the seed gives, and judges their work.
+ * Brings each fault once to three candidates, in an order that the seed gives, and checks their work.
  * @param only selects faults by their names.
  */
 export async function playWithProcesses(seed: number, only = /./, tell?: (line: string) => void) {

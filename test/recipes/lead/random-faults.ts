@@ -2,8 +2,8 @@ import { SteleError } from '../../../src/index.ts';
 import { sleep, until } from '../../faults/simulation/service/clients/sleep.ts';
 import { bringFaults, lose } from '../../faults/simulation/service/faults.ts';
 import type { Candidate } from './candidate.ts';
+import { SOMEBODY_LEADS } from './checker.ts';
 import type { Election, Scene } from './election.ts';
-import { SOMEBODY_LEADS } from './judge.ts';
 import { outlastLeases, replaceAll } from './vacancies.ts';
 
 type Fault = (election: Election, candidate: Candidate, durationMs: number) => unknown;

@@ -1,7 +1,7 @@
 import { sleep } from '../../faults/simulation/service/clients/sleep.ts';
 import { type Candidate, DEFAULT_LEASE_MS, type Traits } from './candidate.ts';
+import { LEADER_STAYS } from './checker.ts';
 import type { Election, Scene } from './election.ts';
-import { LEADER_STAYS } from './judge.ts';
 import { loseMajority, outlastLeases, RETRY_MS, replaceAll, untilRunFor } from './vacancies.ts';
 
 /* Each scene aims at one point of the argument in `src/recipes/lead/lease.ts`, or at one rule of `follower.ts`. */

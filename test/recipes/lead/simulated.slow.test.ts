@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { sample } from '../../support/long.ts';
 import { Election } from './election.ts';
-import { MISTAKES, seedThatShows, sourceWith } from './mistakes.ts';
 import { underRandomFaults } from './random-faults.ts';
 import { SCENES } from './scenes.ts';
+import { SEEDED_BUGS, seedThatShows, sourceWith } from './seeded-bugs.ts';
 
 /** These take long. `npm run test:lead` plays them with `--scenes`, and their mistakes with `--mistakes`. */
 const LONG = /retired|clock/;
@@ -15,20 +15,20 @@ test('under random faults, terms follow each other', async () => {
 });
 
 test.each(Object.entries(SCENES).filter(([name]) => !LONG.test(name)))(
-  'the judge finds nothing when %s',
+  'the checker finds nothing when %s',
   async (_, scene) => {
     expect((await Election.play(1, scene)).violations).toEqual([]);
   },
 );
 
-const QUICK_MISTAKES = MISTAKES.filter(({ scene }) => !LONG.test(scene));
+const QUICK_SEEDED_BUGS = SEEDED_BUGS.filter(({ scene }) => !LONG.test(scene));
 
-test.each(sample(QUICK_MISTAKES, 3))('the judge finds $name', async (mistake) => {
+test.each(sample(QUICK_SEEDED_BUGS, 3))('the checker finds $name', async (mistake) => {
   expect(await seedThatShows(mistake)).toBeDefined();
 });
 
-test('each planted mistake still fits the recipe', () => {
-  for (const mistake of MISTAKES) expect(() => sourceWith(mistake)).not.toThrow();
+test('each seeded bug still fits the recipe', () => {
+  for (const mistake of SEEDED_BUGS) expect(() => sourceWith(mistake)).not.toThrow();
 });
 
 test('the same seed gives the same run', async () => {

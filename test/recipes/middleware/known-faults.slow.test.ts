@@ -109,7 +109,7 @@ test.each<[Scenario['framework'], Partial<Scenario>]>([
   expect(await violationIn(plainScenario(framework, features), releases.present)).toBeUndefined();
 });
 
-test('the judge finds a service whose middleware does nothing', async () => {
+test('the checker finds a service whose middleware does nothing', async () => {
   const { recipes, registers } = releases.present;
   const idle = {
     ...recipes,

@@ -25,7 +25,7 @@ const frees = ({ releases }: Scenario, status: number, isError: boolean) =>
 const RELEASES = { never: {}, 'on errors': { releaseOnError: true }, 'on 5xx': { releaseOn: ['5xx'] } } as const;
 
 /**
- * Plays a scenario, and returns the first violation of a property. The judge is the same application without stele.
+ * Plays a scenario, and returns the first violation of a property. The checker is the same application without stele.
  * @param seen gets what the clients have seen.
  * @param patienceMs the time for a result to be stored.
  * @param slackMs the time that a whole scenario may take beyond that.

@@ -3,17 +3,17 @@ import { encodeChoice } from '../../../common/formats/epoch.ts';
 import type { PulledRegister } from '../../../common/formats/journal.ts';
 import type { MemberId } from '../../../protocol/ballot.ts';
 import { followedOf, type Replica, UNKNOWN_STORE } from '../../../protocol/epochs.ts';
-import { type Decision, epochOfCarryover, registerOfEpoch } from '../../../protocol/register.ts';
+import { type Decision, epochOfTransfer, registerOfEpoch } from '../../../protocol/register.ts';
 import type { CatchUp } from '../../follow/catch-up.ts';
 import { GoneError, type Source } from '../../follow/source.ts';
 import type { Acceptor } from '../../roles/acceptor/acceptor.ts';
 import type { MemberContext } from '../../roles/context.ts';
 import type { Peers } from '../peers.ts';
-import { CarryoverSearch } from './carryover.ts';
 import { Delays } from './delays.ts';
 import { type EpochRegisters, writerOfPart } from './epoch-registers.ts';
 import { type Sealed, Seals } from './seals.ts';
 import type { Step } from './step.ts';
+import { TransferSearch } from './transfer-search.ts';
 import type { WaitLog } from './wait-log.ts';
 
 export interface CoordinatorParts {
@@ -36,9 +36,9 @@ export type Collected =
   /** Too few of the sealed members answer. */
   | 'FAILED';
 
-/** A store that lacks more bytes than this catches up first, because every member must save the carryover. */
+/** A store that lacks more bytes than this catches up first, because every member must save the transferred state. */
 const LACKED_BYTES_MAX = 65_536;
-/** A lagging member that copies nothing for this long is no longer waited for: the carryover includes what it lacks. */
+/** A lagging member that copies nothing for this long is no longer waited for: the transferred state includes what it lacks. */
 const STALLED_MS = 3_000;
 /** A change is abandoned after this many requests for seals that reach a majority, but too few of the next members. */
 const SEAL_ROUNDS = 3;
@@ -47,7 +47,7 @@ const SEAL_ROUNDS_IF_HEARD = 8;
 /** A coordinator that has worked this long yields to one that has made more progress. A quick one is done by then. */
 const GIVE_WAY_AFTER_MS = 3_000;
 
-/** Ends an epoch: seals the members, collects the carryover of the best majority, and gets the next members chosen. */
+/** Ends an epoch: seals the members, collects the transferred state of the best majority, and gets the next members chosen. */
 export class Coordinator {
   /** The members that an operator wants; otherwise the present ones go on. */
   wanted: readonly Replica[] | undefined;
@@ -57,11 +57,11 @@ export class Coordinator {
   #next: readonly Replica[] = [];
   #sealed: readonly Sealed[] = [];
   #counted: readonly Sealed[] = [];
-  #carryover: readonly PulledRegister[] = [];
+  #transferredState: readonly PulledRegister[] = [];
   /** The members that did not answer during a comparison, and those that lacked many decisions. */
   readonly #silent = new Set<MemberId>();
   readonly #lagging = new Set<MemberId>();
-  /** The lagging members that were waited for. Whatever they still lack goes into the carryover. */
+  /** The lagging members that were waited for. Whatever they still lack goes into the transferred state. */
   readonly #awaited = new Set<MemberId>();
   #beganMs: number | undefined;
   /** The highest number of a part that any coordinator has got decided. */
@@ -103,14 +103,14 @@ export class Coordinator {
     return 'MAJORITY_SEALED';
   }
 
-  /** Finds the carryover of the best majority, unless one of its members lags, is slow, or is silent. */
+  /** Finds the transferred state of the best majority, unless one of its members lags, is slow, or is silent. */
   async collect(step: Step): Promise<Collected> {
     const counted = this.#best();
     // The choice of seals is a guess about speed, so safety must not depend on it: check that they are enough.
     if (!this.#isEnough(counted)) return 'FAILED';
     step.waitsFor(`compares the journals of ${counted.map(({ member }) => member).join(', ')}`);
     const roomOf = ({ member }: Sealed) => (this.#awaited.has(member) ? Number.POSITIVE_INFINITY : LACKED_BYTES_MAX);
-    const search = new CarryoverSearch(this.#context, counted, (replica) => this.#journalOf(replica), roomOf);
+    const search = new TransferSearch(this.#context, counted, (replica) => this.#journalOf(replica), roomOf);
     this.#counted = counted;
     try {
       if (!(await search.run(step, () => counted.every((one) => this.#prompt().includes(one))))) return 'LEFT_OUT';
@@ -123,7 +123,7 @@ export class Coordinator {
     }
     if (step.signal.aborted) return 'FAILED';
     const { laggard, registers } = search;
-    this.#carryover = registers;
+    this.#transferredState = registers;
     this.#context.reach?.(laggard === undefined ? 'collecting: complete' : 'collecting: member lags');
     if (laggard === undefined) return 'COLLECTED';
     this.#lagging.add(laggard.member);
@@ -166,15 +166,15 @@ export class Coordinator {
     const { registers } = this.#parts;
     const number = this.#context.store.identity.epoch + 1;
     step.waitsFor('waits for a majority to choose the next members');
-    const carryover = await registers.writeCarryover(number, this.#carryover, step);
-    if (carryover === undefined) return undefined;
-    this.#context.reach?.('choosing: carryover decided');
+    const transferredState = await registers.writeTransferredState(number, this.#transferredState, step);
+    if (transferredState === undefined) return undefined;
+    this.#context.reach?.('choosing: transferred state decided');
     const replicas = this.#next;
     // The journal of a store whose seal does not count may have votes that nobody collected.
     const journals = this.#counted
       .filter(({ storeId }) => storesOf(replicas).includes(storeId))
       .map(({ member, storeId, commit }) => ({ member, storeId, commit }));
-    const value = encodeChoice({ number, replicas, seals: storesOf(this.#counted), carryover, journals });
+    const value = encodeChoice({ number, replicas, seals: storesOf(this.#counted), transferredState, journals });
     return await registers.write(registerOfEpoch(number), value);
   }
 
@@ -185,7 +185,7 @@ export class Coordinator {
    */
   isOvertakenBy(name: string): boolean {
     const { store, clock, credentials } = this.#context;
-    if (epochOfCarryover(name) !== store.identity.epoch + 1) return false;
+    if (epochOfTransfer(name) !== store.identity.epoch + 1) return false;
     const { session, part } = writerOfPart(name);
     if (part <= this.#furthestPart) return false;
     this.#furthestPart = part;

@@ -14,7 +14,7 @@ type DonorsContext = Pick<MemberContext, 'store' | 'clock' | 'settings' | 'lifet
 
 /** A donor that has failed is ignored for this long. The time doubles with each failure. */
 const IGNORED_MS = 200;
-/** The longest that a donor is ignored. It is enough time to end the epoch, or to read its carryover. */
+/** The longest that a donor is ignored. It is enough time to end the epoch, or to read its transferred state. */
 const IGNORED_MS_MAX = 5_000;
 
 /** A copy turns to another donor in the middle of a step if that one's link has this much less `slowness`. */

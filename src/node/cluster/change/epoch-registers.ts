@@ -23,19 +23,19 @@ export interface EpochRegistersParts {
   readonly reader: QuorumReader;
 }
 
-/** The size of a part of the carryover. A link of 1 Mbit/s carries it within a phase. */
+/** The size of a part of the transferred state. A link of 1 Mbit/s carries it within a phase. */
 const PART_BYTES = 32_768;
-/** A larger carryover gets larger parts, because the choice of the epoch lists them all. */
+/** A larger state transfer gets larger parts, because the choice of the epoch lists them all. */
 const PARTS_USUAL_MAX = 256;
 
-/** Parses the name of a carryover's part: the session of its writer, and its number among that writer's parts. */
+/** Parses the name of a state transfer's part: the session of its writer, and its number among that writer's parts. */
 export function writerOfPart(name: string): { readonly session: string | undefined; readonly part: number } {
   const [session, part] = name.split('.').slice(-2);
   return { session, part: Number(part) };
 }
 
 /**
- * Writes and reads the registers that end an epoch: the choice of the next members, and the parts of the carryover.
+ * Writes and reads the registers that end an epoch: the choice of the next members, and the parts of the transferred state.
  * The coordinator gets the parts decided, and the next members save their contents.
  */
 export class EpochRegisters {
@@ -48,7 +48,7 @@ export class EpochRegisters {
     this.#parts = parts;
   }
 
-  /** The number of parts of carryovers that this member has begun to write. */
+  /** The number of parts of state transfers that this member has begun to write. */
   get written(): number {
     return this.#written;
   }
@@ -63,8 +63,8 @@ export class EpochRegisters {
     });
   }
 
-  /** Writes the carryover into an epoch. Returns the registers that hold it, or undefined if the step ends first. */
-  async writeCarryover(
+  /** Writes the transferred state into an epoch. Returns the registers that hold it, or undefined if the step ends first. */
+  async writeTransferredState(
     number: number,
     registers: readonly PulledRegister[],
     step: Step,
@@ -72,7 +72,7 @@ export class EpochRegisters {
     const { settings, timeouts, transport, clock, rules } = this.#context;
     const bytes = registers.reduce((sum, register) => sum + pulledBytes(register), 0);
     const partBytes = Math.max(PART_BYTES, bytes / PARTS_USUAL_MAX);
-    const parts = rules.carryoverParts(registers, Math.min(partBytes, batchBytesMaxOf(settings, transport) / 2));
+    const parts = rules.transferParts(registers, Math.min(partBytes, batchBytesMaxOf(settings, transport) / 2));
     const names: string[] = [];
     // Parts that are sent all at once time out on a slow link, and their repetitions keep it full.
     const window = new Window();
@@ -98,10 +98,10 @@ export class EpochRegisters {
     return name;
   }
 
-  /** Saves the carryover that was chosen. Returns false if it cannot be read at present. */
-  async saveCarryover({ carryover }: Choice): Promise<boolean> {
+  /** Saves the transferred state that was chosen. Returns false if it cannot be read at present. */
+  async saveTransferredState({ transferredState }: Choice): Promise<boolean> {
     const { reader } = this.#parts;
-    for (const name of carryover) {
+    for (const name of transferredState) {
       const part = await new Promise<Decision | undefined>((resolve) => {
         reader.read(name, (result) => resolve(result?.outcome === 'decided' ? result.decision : undefined));
       });
@@ -112,16 +112,16 @@ export class EpochRegisters {
   }
 
   /**
-   * Saves the carryover that was chosen, from this store's own votes on its parts. Only one value is ever proposed for
+   * Saves the transferred state that was chosen, from this store's own votes on its parts. Only one value is ever proposed for
    * a part, so a vote has the value that was decided.
    * @returns false, with nothing saved, if the store lacks one of these votes, or cannot read it.
    */
-  async saveHeldCarryover({ carryover }: Choice): Promise<boolean> {
-    const held = await this.#context.store.loadForCopy(carryover).catch((cause: unknown) => {
+  async saveHeldTransferredState({ transferredState }: Choice): Promise<boolean> {
+    const held = await this.#context.store.loadForCopy(transferredState).catch((cause: unknown) => {
       if (!(cause instanceof DamagedBlockError)) throw cause;
     });
-    const parts = carryover.flatMap((name) => held?.get(name)?.accepted ?? []);
-    if (parts.length < carryover.length) return false;
+    const parts = transferredState.flatMap((name) => held?.get(name)?.accepted ?? []);
+    if (parts.length < transferredState.length) return false;
     await this.#saveParts(parts);
     return true;
   }

@@ -17,10 +17,10 @@ export interface ReconfigurationWork {
   readonly isVoter: boolean;
   /** Whether this member knows who the next members are. */
   readonly isChosen: boolean;
-  /** Gets the carryover and the next members decided. Sends `CHOSEN` before it resolves, unless it timed out. */
+  /** Gets the transferred state and the next members decided. Sends `CHOSEN` before it resolves, unless it timed out. */
   choose(step: Step): Promise<void>;
-  /** Saves the carryover. Returns undefined if this store may not enter the epoch that way. */
-  saveCarryover(step: Step): Promise<Destination | undefined>;
+  /** Saves the transferred state. Returns undefined if this store may not enter the epoch that way. */
+  saveTransferredState(step: Step): Promise<Destination | undefined>;
   /** Copies from a member of a later epoch. Returns undefined if none of them answers. */
   copy(step: Step): Promise<Destination | undefined>;
   /** Moves the store into the epoch, which ends this member. Nothing cancels it. */
@@ -46,7 +46,7 @@ export type ReconfigurationEvent =
   /** This learner has other members to follow, still without a vote. */
   | { type: 'OTHER_MEMBERS'; epoch: Epoch };
 
-const MOVE_ON = { CHOSEN: 'savingCarryover', LATER_EPOCH: 'copying' } as const;
+const MOVE_ON = { CHOSEN: 'savingTransferredState', LATER_EPOCH: 'copying' } as const;
 
 const input = ({ context }: { context: ReconfigurationInput }) => context;
 const output = <Output>({ event }: { event: { output: Output } }) => event.output;
@@ -68,7 +68,7 @@ export const reconfigurationMachine = setup({
     collect: fromStep(({ coordinator }: ReconfigurationInput, step) => coordinator.collect(step)),
     awaitLaggard: fromStep(({ coordinator }: ReconfigurationInput, step) => coordinator.awaitLaggard(step)),
     choose: fromStep(({ work }: ReconfigurationInput, step) => work.choose(step)),
-    saveCarryover: fromStep(({ work }: ReconfigurationInput, step) => work.saveCarryover(step)),
+    saveTransferredState: fromStep(({ work }: ReconfigurationInput, step) => work.saveTransferredState(step)),
     copy: fromStep(({ work }: ReconfigurationInput, step) => work.copy(step)),
   },
   guards: {
@@ -137,10 +137,11 @@ export const reconfigurationMachine = setup({
         pausing: { after: { pause: 'sealing' } },
       },
     },
-    savingCarryover: {
-      description: 'A store whose seal counted saves the carryover. Any other waits for a member of the next epoch.',
+    savingTransferredState: {
+      description:
+        'A store whose seal counted saves the transferred state. Any other waits for a member of the next epoch.',
       invoke: {
-        src: 'saveCarryover',
+        src: 'saveTransferredState',
         input,
         onDone: {
           guard: { type: 'isReady', params: output },
@@ -161,7 +162,7 @@ export const reconfigurationMachine = setup({
             target: 'entering',
             actions: { type: 'enter', params: output },
           },
-          { guard: 'isChosen', target: 'savingCarryover' },
+          { guard: 'isChosen', target: 'savingTransferredState' },
           { guard: 'isVoter', target: 'endingEpoch' },
           { target: 'settled' },
         ],

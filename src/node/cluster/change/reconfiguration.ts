@@ -74,8 +74,8 @@ export class Reconfiguration implements ReconfigurationWork {
   readonly #otherEpochs: OtherEpochs;
   #choice: Choice | undefined;
   #transfer: StateTransfer | undefined;
-  /** Whether the copy has yet to look for the carryover in this store. */
-  #mayHoldCarryover = false;
+  /** Whether the copy has yet to look for the transferred state in this store. */
+  #mayHoldTransferredState = false;
 
   /** @param before the `Reconfiguration` of this process in the previous epoch. */
   constructor(context: MemberContext, parts: ReconfigurationParts, before?: Reconfiguration) {
@@ -177,13 +177,13 @@ export class Reconfiguration implements ReconfigurationWork {
     this.onDecided(name, decision);
   }
 
-  async saveCarryover(step: Step): Promise<Destination | undefined> {
+  async saveTransferredState(step: Step): Promise<Destination | undefined> {
     const choice = this.#choice;
     step.waitsFor(`waits for a member of epoch ${choice?.number}`);
     if (!this.#mayEnterByItself(choice)) return undefined;
     step.waitsFor(`waits for a majority to tell it what epoch ${choice.number} begins with`);
     for (; !step.signal.aborted; await step.pause()) {
-      if (await this.#registers.saveCarryover(choice)) return { epoch: choice, choice };
+      if (await this.#registers.saveTransferredState(choice)) return { epoch: choice, choice };
     }
     return undefined;
   }
@@ -192,7 +192,7 @@ export class Reconfiguration implements ReconfigurationWork {
     step.waitsFor('waits for its disk');
     const { store, life } = this.#context;
     // A store that was not let in may be an old copy of the one whose seal counted.
-    this.#mayHoldCarryover = store.isSealed && life.state === 'serving';
+    this.#mayHoldTransferredState = store.isSealed && life.state === 'serving';
     this.#setCopying(true);
     await this.#parts.acceptor.seal();
     for (let donor = this.#donors.best; donor !== undefined && !step.signal.aborted; donor = this.#donors.best) {
@@ -217,11 +217,11 @@ export class Reconfiguration implements ReconfigurationWork {
     return choice.seals.includes(store.identity.storeId) && rules.mayEnter(store.identity, choice);
   }
 
-  /** Spares a store whose seal counted the copy, if it has voted on the whole carryover. The only donor may be slow. */
-  async #saveHeldCarryover(transfer: StateTransfer): Promise<Destination | undefined> {
+  /** Spares a store whose seal counted the copy, if it has voted on the whole transferred state. The only donor may be slow. */
+  async #saveHeldTransferredState(transfer: StateTransfer): Promise<Destination | undefined> {
     const choice = await transfer.choice();
-    this.#mayHoldCarryover = false;
-    if (!this.#mayEnterByItself(choice) || !(await this.#registers.saveHeldCarryover(choice))) return undefined;
+    this.#mayHoldTransferredState = false;
+    if (!this.#mayEnterByItself(choice) || !(await this.#registers.saveHeldTransferredState(choice))) return undefined;
     return { epoch: choice, choice };
   }
 
@@ -243,7 +243,7 @@ export class Reconfiguration implements ReconfigurationWork {
     const transfer = this.#transfer;
     step.waitsFor(`copies from ${member} to enter epoch ${epoch.number} (commits left: ${transfer.commitsLeft})`);
     try {
-      if (this.#mayHoldCarryover) return await this.#saveHeldCarryover(transfer);
+      if (this.#mayHoldTransferredState) return await this.#saveHeldTransferredState(transfer);
       if (!(await transfer.step())) return undefined;
       this.#context.reach?.('copying: complete');
       return { epoch, choice: await transfer.choice() };
@@ -266,7 +266,7 @@ export class Reconfiguration implements ReconfigurationWork {
     this.#lifetime.end();
     // Stop proposing: round 0 of the next epoch may belong to another member.
     proposer.stop();
-    // Stop hellos first: they would pair the old epoch number with the new member list.
+    // Stop heartbeats first: they would pair the old epoch number with the new member list.
     peers.stop();
     presence.stop(true);
     acceptor.stopVoting();
@@ -279,7 +279,7 @@ export class Reconfiguration implements ReconfigurationWork {
     reader.handBack();
   }
 
-  /** Repeats the hello sooner while this store is sealed: a member of a later epoch answers with that epoch. */
+  /** Repeats the heartbeat sooner while this store is sealed: a member of a later epoch answers with that epoch. */
   #look(): void {
     const { store, settings } = this.#context;
     if (store.isSealed) this.#parts.peers.beat();

@@ -3,7 +3,7 @@ import { Lifetime } from '../../../common/timing/lifetime.ts';
 import type { MemberContext } from '../../roles/context.ts';
 import type { WaitLog } from './wait-log.ts';
 
-/** The pause before a step is repeated, and between the hellos of a sealed member. */
+/** The pause before a step is repeated, and between the heartbeats of a sealed member. */
 export const RETRY_DELAY_MS = 100;
 
 /** One step of a change of members. */

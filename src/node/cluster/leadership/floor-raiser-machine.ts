@@ -8,8 +8,8 @@ export interface FloorRaiserWork {
   watch(): void;
   /** Asks the members to raise their floors to a new ballot, and reads their journals. `READ` or `OUTBID` follows. */
   raise(): void;
-  /** Lets the proposer open registers at that ballot. */
-  open(): void;
+  /** Lets the proposer fast-propose registers at that ballot. */
+  startFastPath(): void;
   /** Gives the ballot up. */
   abandon(): void;
 }
@@ -28,7 +28,7 @@ export type FloorRaiserEvent =
 
 /**
  * Regains one round trip for the leader, by running phase 1 once for all registers: see `protocol/floor.ts`.
- * Writes go on with both phases in every state but `opening`, and no member loses its vote.
+ * Writes go on with both phases in every state but `fastPath`, and no member loses its vote.
  */
 export const floorRaiserMachine = setup({
   types: {
@@ -39,7 +39,7 @@ export const floorRaiserMachine = setup({
   actions: {
     watch: ({ context }) => context.work.watch(),
     raise: ({ context }) => context.work.raise(),
-    open: ({ context }) => context.work.open(),
+    startFastPath: ({ context }) => context.work.startFastPath(),
     abandon: ({ context }) => context.work.abandon(),
   },
   delays: { pause: ({ context }) => context.work.pauseMs },
@@ -54,17 +54,17 @@ export const floorRaiserMachine = setup({
       on: { LEADING: { target: 'watching', actions: 'watch' } },
     },
     watching: {
-      description: 'The home opens in round 0 until it hears of a floor. An acting leader waits for the home.',
+      description: 'The home fast-proposes in round 0 until it hears of a floor. An acting leader waits for the home.',
       on: { DUE: 'raising' },
     },
     raising: {
       description: 'Phase 1 for all registers: raises the floor of a majority, and reads their journals.',
       entry: 'raise',
-      on: { READ: 'opening', OUTBID: { target: 'pausing', actions: 'abandon' } },
+      on: { READ: 'fastPath', OUTBID: { target: 'pausing', actions: 'abandon' } },
     },
-    opening: {
-      description: 'Opens registers at the floor, in one round trip.',
-      entry: 'open',
+    fastPath: {
+      description: 'Fast-proposes registers at the floor, in one round trip.',
+      entry: 'startFastPath',
       on: { OUTBID: { target: 'pausing', actions: 'abandon' } },
     },
     pausing: {

@@ -17,7 +17,7 @@ const REQUESTS_MAX = 16;
 export interface FloorRaiserParts {
   readonly peers: Pick<Hearing, 'trusts'>;
   readonly acceptor: Pick<Acceptor, 'raiseFloor'>;
-  readonly proposer: Pick<Proposer, 'floor' | 'noteFloor' | 'newFloor' | 'openAt' | 'stopOpening'>;
+  readonly proposer: Pick<Proposer, 'floor' | 'noteFloor' | 'newFloor' | 'startFastPath' | 'stopFastPath'>;
   readonly journals: Pick<FloorJournals, 'readUpTo'>;
 }
 
@@ -77,13 +77,13 @@ export class FloorRaiser implements FloorRaiserWork {
     this.#context.reach?.('floor: asked');
   }
 
-  open(): void {
+  startFastPath(): void {
     this.#context.reach?.('floor: complete');
-    if (this.#attempt !== undefined) this.#parts.proposer.openAt(this.#attempt.ballot);
+    if (this.#attempt !== undefined) this.#parts.proposer.startFastPath(this.#attempt.ballot);
   }
 
   abandon(): void {
-    if (this.#attempt !== undefined) this.#parts.proposer.stopOpening();
+    if (this.#attempt !== undefined) this.#parts.proposer.stopFastPath();
     this.#attempt = undefined;
   }
 
@@ -110,7 +110,7 @@ export class FloorRaiser implements FloorRaiserWork {
     const { rules, members } = this.#context;
     const attempt = this.#attempt;
     this.#parts.proposer.noteFloor(report.floor);
-    // A member that is cut off would only raise its own floor, and so end the openings of the others on its return.
+    // A member that is cut off would only raise its own floor, and so end the fast accepts of the others on its return.
     if (attempt === undefined) {
       if (answers >= majority(members) && this.#isDue) this.child.send({ type: 'DUE' });
     } else if (rules.isOutbid(attempt.ballot, report.floor)) {
@@ -131,7 +131,7 @@ export class FloorRaiser implements FloorRaiserWork {
   /** Reads the journal of a member that has promised the ballot. If that fails, its next answer starts it again. */
   #read(attempt: Attempt, sender: Credentials, commit: number): void {
     const { rules, members, lifetime } = this.#context;
-    const isNeeded = () => this.#attempt === attempt && attempt.read.size < rules.journalsToOpen(members);
+    const isNeeded = () => this.#attempt === attempt && attempt.read.size < rules.journalsForFastPath(members);
     if (!isNeeded() || attempt.read.has(sender.member)) return;
     const onRead = (isRead: boolean) => {
       if (!isRead || !isNeeded()) return;

@@ -46,7 +46,7 @@ const PROBES_MIN = 8;
 const PATIENCE_HALF_LIFE_MS = 10_000;
 
 /**
- * Keeps one leader of the clients' writes. Each member probes the nearest one ahead of it that is up, and
+ * Keeps one leader, which takes the clients' writes. Each member probes the nearest one ahead of it that is up, and
  * takes the writes when every member ahead is gone. So the second member watches the home, and the third watches the
  * second.
  *
@@ -153,7 +153,7 @@ export class Leadership {
 
   /**
    * Starts to watch who takes the writes, once this member serves.
-   * @param gone the members that it led in place of in the previous epoch. It goes on until they answer, since a write
+   * @param gone the members that it replaced as leader in the previous epoch. It goes on until they answer, since a write
    * without a reply subject is lost while nobody subscribes.
    */
   start(gone: readonly MemberId[] = []): void {

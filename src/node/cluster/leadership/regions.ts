@@ -5,14 +5,14 @@ import type { MemberId } from '../../../protocol/ballot.ts';
 import { isSpread, type RegionReport } from '../../../protocol/passing.ts';
 import { askPeer } from '../../roles/ask-peers.ts';
 import type { Hearing, MemberContext } from '../../roles/context.ts';
-import type { Openers } from '../../roles/proposer/forwarder.ts';
+import type { FastProposers } from '../../roles/proposer/forwarder.ts';
 import type { Proposer } from '../../roles/proposer/proposer.ts';
 import type { Leadership } from './leadership.ts';
 
 export interface RegionsParts {
   readonly peers: Pick<Hearing, 'trusts'>;
   readonly leadership: Pick<Leadership, 'takesWrites' | 'isAvailable'>;
-  readonly proposer: Pick<Proposer, 'isOpening'>;
+  readonly proposer: Pick<Proposer, 'isFastPath'>;
 }
 
 interface Answer extends RegionReport {
@@ -23,18 +23,18 @@ interface Answer extends RegionReport {
  * Lets a member take the writes of its region, while the leader is in another one. NATS prefers a subscriber
  * on its own side of a gateway or a leaf node, so subscribing is enough.
  *
- * With every heartbeat it asks the others where they are, and who opens. Only answers count, since they show that
+ * With every heartbeat it asks the others where they are, and who fast-proposes. Only answers count, since they show that
  * messages arrive in both directions. A wrong guess costs round trips: any member may propose any write.
  */
-export class Regions implements Openers {
-  /** Whether this member takes its region's writes, or would if it were not in charge. */
+export class Regions implements FastProposers {
+  /** Whether this member takes its region's writes, or would if it were not the leader. */
   takesWrites = false;
   /** Whether a member that has answered lately is in another region. */
   isSpread = false;
   readonly #context: MemberContext;
   readonly #parts: RegionsParts;
   readonly #answers = new Map<MemberId, Answer>();
-  #opener: MemberId | undefined;
+  #fastProposer: MemberId | undefined;
   /** A member whose NATS cluster has no name asks only once another one has asked it. */
   #wasAsked = false;
   #checkedVersion: string | undefined;
@@ -70,17 +70,17 @@ export class Regions implements Openers {
   }
 
   /** Whether other members may pass writes to this one. */
-  get isOpening(): boolean {
-    return this.#parts.leadership.takesWrites && this.#parts.proposer.isOpening;
+  get isFastPath(): boolean {
+    return this.#parts.leadership.takesWrites && this.#parts.proposer.isFastPath;
   }
 
-  get opener(): MemberId | undefined {
-    return this.#opener;
+  get fastProposer(): MemberId | undefined {
+    return this.#fastProposer;
   }
 
   giveUp(member: MemberId): void {
     const answer = this.#answers.get(member);
-    if (answer !== undefined) this.#answers.set(member, { ...answer, isOpening: false });
+    if (answer !== undefined) this.#answers.set(member, { ...answer, isFastPath: false });
     this.review();
   }
 
@@ -95,9 +95,9 @@ export class Regions implements Openers {
     const { store, transport, rules, members, lifetime } = this.#context;
     if (lifetime.hasEnded) return;
     const answers = [...this.#answers.values()];
-    const opener = store.identity.members.find((member) => this.#answers.get(member)?.isOpening);
+    const fastProposer = store.identity.members.find((member) => this.#answers.get(member)?.isFastPath);
     this.isSpread = isSpread(this.#region, answers);
-    this.#opener = this.isSpread ? opener : undefined;
+    this.#fastProposer = this.isSpread ? fastProposer : undefined;
     if (isSpread(this.#region, answers)) this.#checkServer();
     // Where NATS duplicates requests, every further subscriber would get copies of the writes.
     const mayTake = this.#parts.leadership.isAvailable && !transport.hasDuplicates;
@@ -119,7 +119,7 @@ export class Regions implements Openers {
   }
 
   #message(): Extract<PeerMessage, { readonly type: 'region' }> {
-    const report = { region: this.#region, isLeader: this.#parts.leadership.takesWrites, isOpening: this.isOpening };
+    const report = { region: this.#region, isLeader: this.#parts.leadership.takesWrites, isFastPath: this.isFastPath };
     return { type: 'region', sender: this.#context.credentials(), report };
   }
 

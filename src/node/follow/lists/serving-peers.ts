@@ -31,7 +31,7 @@ export class ServingPeers {
     return this.#sessions.get(member);
   }
 
-  hear({ sender, hello, stage }: Presence): void {
+  hear({ sender, heartbeat, stage }: Presence): void {
     const { store, lifetime } = this.#context;
     const { member, storeId, incarnation, session, commits } = sender;
     const record = store.peers.get(member);
@@ -39,7 +39,7 @@ export class ServingPeers {
     this.#sessions.set(member, session);
     if (record.session === session) return;
     // A stored record may have no session. Then its position may be one of this very process.
-    this.#onNewProcess({ member, storeId }, record.session === '' ? commits : hello.credentials.commits);
+    this.#onNewProcess({ member, storeId }, record.session === '' ? commits : heartbeat.credentials.commits);
     lifetime.run(store.savePeer(member, { ...record, incarnation, session, commits }));
   }
 }

@@ -159,7 +159,7 @@ export function problemLines(code: number | undefined, error: string | undefined
   return error === undefined ? codeLine : `${codeLine}${ERROR_HEADER}: ${oneLine(error)}\r\n`;
 }
 
-/** The start of the last `decisionLines`. Most decisions have the same ballot, that of the home's openings. */
+/** The start of the last `decisionLines`. Most decisions have the same ballot, that of the home's fast accepts. */
 let last: { readonly outcome: string | undefined; readonly ballot: Ballot; readonly start: string } | undefined;
 
 /** Returns the header lines of a decision: the outcome if there is one, the ballot, and the id of the operation. */

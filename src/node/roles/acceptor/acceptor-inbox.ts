@@ -1,7 +1,7 @@
 import type { MemberId } from '../../../protocol/ballot.ts';
 import type { Adopt } from '../../../protocol/epochs.ts';
 import type { Raise, Reserve } from '../../../protocol/floor.ts';
-import type { Opening, Reply, Request } from '../../../protocol/messages.ts';
+import type { FastAccept, Reply, Request } from '../../../protocol/messages.ts';
 
 /** A request of any member, or one that only this member gives its own acceptor. */
 export type AcceptorRequest = Request | Adopt | Raise | Reserve;
@@ -10,8 +10,8 @@ export type AcceptorRequest = Request | Adopt | Raise | Reserve;
 export interface Job {
   readonly from: MemberId;
   readonly requests: readonly AcceptorRequest[];
-  /** The opening from which the requests were derived, if any. */
-  readonly opening?: Opening;
+  /** The fast accept from which the requests were derived, if any. */
+  readonly fastAccept?: FastAccept;
   /** Whether it may wait to share a commit, because other members answer first. */
   readonly isDeferrable?: boolean;
   /** Called once if there are replies, after everything that they depend on is on disk. Never called if that failed. */
@@ -89,7 +89,7 @@ export class Inbox<Job extends QueuedJob> {
   }
 }
 
-/** Returns whether a member waits for the reply: none does for a decide, or an opening that others answer first. */
+/** Returns whether a member waits for the reply: none does for a decide, or a fast accept that others answer first. */
 function isUrgent({ requests, isDeferrable, onSaved }: QueuedJob): boolean {
   if (onSaved !== undefined) return true;
   return isDeferrable !== true && requests.some(({ type }) => type !== 'decide');

@@ -15,7 +15,7 @@ export interface AcceptorWork {
 export type AcceptorEvent =
   /** A message arrived, and a member waits for the reply. */
   | { type: 'URGENT' }
-  /** A message arrived that can wait: a decision, or an opening that other members answer first. */
+  /** A message arrived that can wait: a decision, or a fast accept that other members answer first. */
   | { type: 'DEFERRABLE' }
   /** The changes of the batch are on disk, or it has none. */
   | { type: 'SAVED' }

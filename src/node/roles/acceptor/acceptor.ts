@@ -3,7 +3,7 @@ import { type Ballot, type MemberId, NO_BALLOT } from '../../../protocol/ballot.
 import type { Adopt } from '../../../protocol/epochs.ts';
 import { type FloorReport, isFloor, type Raise, type Reserve } from '../../../protocol/floor.ts';
 import { extended, type JournalEnd } from '../../../protocol/learner.ts';
-import type { Decide, Opened, Opening, Reply } from '../../../protocol/messages.ts';
+import type { Decide, FastAccept, FastAccepted, Reply } from '../../../protocol/messages.ts';
 import { floorRegisterOf, isOfEpochs, type RegisterState, UNTOUCHED } from '../../../protocol/register.ts';
 import { Child } from '../child.ts';
 import type { MemberContext } from '../context.ts';
@@ -82,21 +82,26 @@ export class Acceptor implements AcceptorWork {
     return true;
   }
 
-  /** Asks to accept an opening, and lets the learner follow it. For `isDeferrable` see `Job`. */
-  askOpening(from: MemberId, opening: Opening, respond: (opened: Opened) => void, isDeferrable = false): void {
-    const { acceptsOf, openedOf } = this.#context.rules;
-    this.#learner.onOpening(opening);
+  /** Asks to accept a fast accept, and lets the learner follow it. For `isDeferrable` see `Job`. */
+  askFastAccept(
+    from: MemberId,
+    fastAccept: FastAccept,
+    respond: (fastAccepted: FastAccepted) => void,
+    isDeferrable = false,
+  ): void {
+    const { acceptsOf, fastAcceptedOf } = this.#context.rules;
+    this.#learner.onFastAccept(fastAccept);
     this.ask({
       from,
-      requests: acceptsOf(opening),
-      opening,
+      requests: acceptsOf(fastAccept),
+      fastAccept,
       isDeferrable,
       respond: (replies) => {
-        const isChosen = this.#learner.onSaved(opening, replies);
-        // The sender no longer listens for the votes on an opening that it has reported as chosen.
+        const isChosen = this.#learner.onSaved(fastAccept, replies);
+        // The sender no longer listens for the votes on a fast accept that it has reported as chosen.
         if (isChosen && isDeferrable) return;
-        const opened = openedOf(opening, replies);
-        if (opened !== undefined) respond(opened);
+        const fastAccepted = fastAcceptedOf(fastAccept, replies);
+        if (fastAccepted !== undefined) respond(fastAccepted);
       },
     });
   }
@@ -184,9 +189,9 @@ export class Acceptor implements AcceptorWork {
     const { entries } = store.retired;
     store.save(batch.ready.save).then(() => {
       this.#context.tracing?.onSaved(batch.ready.save);
-      // A state that a sealed store adopts can look like a vote on an opening in the same batch.
-      const openings = this.#isSealed ? [] : batch.jobs.flatMap(({ opening }) => opening ?? []);
-      this.#journalEnd = extended(this.#journalEnd, store.commits, batch.ready.save, openings);
+      // A state that a sealed store adopts can look like a vote on a fast accept in the same batch.
+      const fastAccepts = this.#isSealed ? [] : batch.jobs.flatMap(({ fastAccept }) => fastAccept ?? []);
+      this.#journalEnd = extended(this.#journalEnd, store.commits, batch.ready.save, fastAccepts);
       disk.speed.noteSave(startedMs, clock.now());
       emit({ type: 'committed', registers: batch.ready.save.length, tookMs: clock.now() - startedMs });
       if (store.retired.entries > entries) this.#onRetired();

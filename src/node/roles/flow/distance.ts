@@ -2,7 +2,7 @@ import type { MemberId } from '../../../protocol/ballot.ts';
 import { majority } from '../../../protocol/quorum.ts';
 
 /*
- * Estimates how far the other members are, from the time in which they answer hellos. It keeps two estimates, and both
+ * Estimates how far the other members are, from the time in which they answer heartbeats. It keeps two estimates, and both
  * count only the members that have answered lately:
  *
  * - The minimum round-trip time of each member is the distance without any load. That of the nearest majority decides
@@ -89,11 +89,11 @@ export class Distance {
    * Returns the pause after which another batch may be sent, while earlier ones are in flight. Undefined if the members
    * are near, or delay batches more than the network does: then a later, larger batch costs less.
    * @param tookMs how long the last batch took.
-   * @param opener the member that the batches are passed to. It may be farther than the nearest majority.
+   * @param fastProposer the member that the batches are passed to. It may be farther than the nearest majority.
    */
-  nextBatchAfterMs(tookMs: number, opener?: MemberId): number | undefined {
-    const toOpenerMs = opener === undefined ? undefined : this.#minRttMs.get(opener);
-    const rttMs = Math.max(this.#toMajorityMs, toOpenerMs ?? 0);
+  nextBatchAfterMs(tookMs: number, fastProposer?: MemberId): number | undefined {
+    const toFastProposerMs = fastProposer === undefined ? undefined : this.#minRttMs.get(fastProposer);
+    const rttMs = Math.max(this.#toMajorityMs, toFastProposerMs ?? 0);
     if (!this.#isFar(rttMs) || tookMs > Math.min(BUSY_MS + 2 * rttMs, BUSY_TRIPS * rttMs)) return undefined;
     return Math.max(PAUSE_MS_MIN, rttMs / BATCHES_IN_FLIGHT);
   }

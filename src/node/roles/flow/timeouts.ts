@@ -27,7 +27,7 @@ export function timeoutsOf(settings: Settings, distance: Distance, disk: Pick<Di
     get batchSavingMs() {
       return 2 * disk.speed.slowMs;
     },
-    /** The same for forwarded writes, which wait for one opening and travel in the next. */
+    /** The same for forwarded writes, which wait for one fast accept and travel in the next. */
     get forwardSavingMs() {
       return 4 * Math.max(disk.speed.slowMs, Math.min(disk.waitingMs, DISK_SILENT_MS));
     },

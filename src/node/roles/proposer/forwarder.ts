@@ -5,33 +5,33 @@ import type { MemberContext } from '../context.ts';
 import { BatchQueue } from '../flow/batch-queue.ts';
 import { BatchWindow } from '../flow/batch-window.ts';
 import type { Learner } from '../learner.ts';
-import { openingLimits } from '../message-limits.ts';
+import { fastAcceptLimits } from '../message-limits.ts';
 import type { Messenger } from '../messenger.ts';
 import type { Proposer } from './proposer.ts';
 import type { Task } from './task.ts';
 import type { Proposing } from './tasks.ts';
 
 /** Knows the member to pass writes to. */
-export interface Openers {
-  /** The member that opens; undefined if none is known, or if all members are in one region. */
-  readonly opener: MemberId | undefined;
-  /** Passes nothing more to a member, until it says again that it opens. */
+export interface FastProposers {
+  /** The member that fast-proposes; undefined if none is known, or if all members are in one region. */
+  readonly fastProposer: MemberId | undefined;
+  /** Passes nothing more to a member, until it says again that it fast-proposes. */
   giveUp(member: MemberId): void;
 }
 
 export interface ForwarderParts {
-  readonly proposer: Pick<Proposer, 'open' | 'propose' | 'isOpening'>;
+  readonly proposer: Pick<Proposer, 'fastPropose' | 'propose' | 'isFastPath'>;
   readonly messenger: Pick<Messenger, 'pass' | 'recordDecided'>;
   readonly learner: Pick<Learner, 'learn'>;
-  readonly openers: Openers;
+  readonly fastProposers: FastProposers;
 }
 
 type PassEnd = 'decided' | 'declined' | 'unanswered';
 
 /**
- * Passes writes to the member that opens, if the members are in several regions: see `protocol/passing.ts`. The learner
+ * Passes writes to the member that fast-proposes, if the members are in several regions: see `protocol/passing.ts`. The learner
  * settles them when it has counted the votes, or when that member reports their decisions. All other writes, and
- * those that the opener declines or leaves unanswered, go to this member's own proposer.
+ * those that the fast proposer declines or leaves unanswered, go to this member's own proposer.
  */
 export class Forwarder implements Proposing {
   readonly #context: MemberContext;
@@ -48,16 +48,20 @@ export class Forwarder implements Proposing {
     // Under overload, writes must wait here and not on the link, where they would delay the votes.
     const batchWindow = new BatchWindow(context);
     this.#queue = new BatchQueue(
-      openingLimits({ ...settings, fullBatchesInFlightMax: 1 }, transport, batchWindow),
+      fastAcceptLimits({ ...settings, fullBatchesInFlightMax: 1 }, transport, batchWindow),
       (task) => task.bytes,
       (tasks) => batchWindow.run(tasks.length, () => this.#runBatch(tasks).catch(fail)),
-      { clock, distance: { nextBatchAfterMs: (tookMs) => distance.nextBatchAfterMs(tookMs, parts.openers.opener) } },
+      {
+        clock,
+        distance: { nextBatchAfterMs: (tookMs) => distance.nextBatchAfterMs(tookMs, parts.fastProposers.fastProposer) },
+      },
     );
   }
 
-  open(task: Task): void {
-    const { proposer, openers } = this.#parts;
-    if (openers.opener === undefined || proposer.isOpening || isOfSystem(task.name)) proposer.open(task);
+  fastPropose(task: Task): void {
+    const { proposer, fastProposers } = this.#parts;
+    if (fastProposers.fastProposer === undefined || proposer.isFastPath || isOfSystem(task.name))
+      proposer.fastPropose(task);
     else this.#queue.add(task);
   }
 
@@ -69,7 +73,7 @@ export class Forwarder implements Proposing {
     const { store } = this.#context;
     const names = tasks.map(({ name }) => name);
     const states = store.find(names) ?? (await store.load(names));
-    const { opener } = this.#parts.openers;
+    const { fastProposer } = this.#parts.fastProposers;
     const passed: Task[] = [];
     const writes: Write[] = [];
     for (const task of tasks) {
@@ -77,30 +81,30 @@ export class Forwarder implements Proposing {
       const state = states.get(name);
       if (state?.decided && state.accepted !== null) {
         this.#parts.learner.learn([{ type: 'decide', name, decision: state.accepted }]);
-      } else if (opener === undefined || proposal === null || store.isSealed) this.propose(task);
+      } else if (fastProposer === undefined || proposal === null || store.isSealed) this.propose(task);
       else {
         task.beginAttempt();
         passed.push(task);
         writes.push({ name, proposal });
       }
     }
-    if (opener === undefined || passed.length === 0) return;
-    const end = await this.#pass(opener, passed, writes);
+    if (fastProposer === undefined || passed.length === 0) return;
+    const end = await this.#pass(fastProposer, passed, writes);
     if (end === 'decided') return;
-    if (end === 'declined' || !this.#isOpenerWorking) this.#parts.openers.giveUp(opener);
+    if (end === 'declined' || !this.#isFastProposerWorking) this.#parts.fastProposers.giveUp(fastProposer);
     for (const task of passed) {
       task.endAttempt();
       this.propose(task);
     }
   }
 
-  get #isOpenerWorking(): boolean {
+  get #isFastProposerWorking(): boolean {
     const { clock, settings, timeouts } = this.#context;
     return clock.now() - this.#progress.atMs < Math.min(timeouts.phaseMs, settings.operationTimeoutMs);
   }
 
   /** Passes writes, and waits for at most `operationTimeoutMs` unless the disk is slow, however many retries keep their tasks alive. */
-  #pass(opener: MemberId, tasks: readonly Task[], writes: readonly Write[]): Promise<PassEnd> {
+  #pass(fastProposer: MemberId, tasks: readonly Task[], writes: readonly Write[]): Promise<PassEnd> {
     const { clock, settings, timeouts, lifetime } = this.#context;
     const pass = lifetime.child();
     this.#passes += 1;
@@ -119,10 +123,10 @@ export class Forwarder implements Proposing {
       if (waiting === 0) pass.end();
     };
     for (const task of tasks) task.onDone = onDone;
-    // An opener that still decides earlier passes is only busy, and rounds with both phases would add to its load. If it
+    // A fast proposer that still decides earlier passes is only busy, and rounds with both phases would add to its load. If it
     // decides later ones, this pass or its answer was lost. On a slow disk, this member's own rounds would be no quicker.
     const wait = (waitedMs: number) => {
-      const isBusy = waitedMs === 0 || (this.#isOpenerWorking && this.#progress.pass <= number);
+      const isBusy = waitedMs === 0 || (this.#isFastProposerWorking && this.#progress.pass <= number);
       const leftMs = Math.max(isBusy ? settings.operationTimeoutMs : 0, timeouts.forwardSavingMs) - waitedMs;
       const stepMs = Math.min(timeouts.phaseMs, Math.ceil(leftMs));
       if (stepMs > 0) pass.after(stepMs, () => wait(waitedMs + stepMs));
@@ -134,7 +138,7 @@ export class Forwarder implements Proposing {
       end = 'declined';
       pass.end();
     };
-    pass.onEnd(this.#parts.messenger.pass(opener, writes, onReplies));
+    pass.onEnd(this.#parts.messenger.pass(fastProposer, writes, onReplies));
     return new Promise((resolve) => pass.onEnd(() => resolve(end)));
   }
 

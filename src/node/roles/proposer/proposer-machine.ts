@@ -3,8 +3,8 @@ import type { PhaseWait } from '../workers.ts';
 
 /** The work behind a worker of the proposer: one batch of proposals. The machine decides the order. */
 export interface ProposerWork extends PhaseWait {
-  /** Whether the batch is an opening, which needs no phase 1: in round 0, or at a floor. */
-  readonly isOpening: boolean;
+  /** Whether the batch is a fast accept, which needs no phase 1: in round 0, or at a floor. */
+  readonly isFastPath: boolean;
   /** Sends the prepares. `PROMISED` follows once phase 1 is over. */
   prepare(): void;
   /** Whether phase 1 found a proposal to send for any register. */
@@ -23,8 +23,8 @@ export type ProposerEvent =
   | { type: 'ACCEPTED' };
 
 /**
- * One worker of the proposer. It drives one batch at a time through the phases of Paxos Made Simple §2.2. An
- * opening starts in `accepting`.
+ * One worker of the proposer. It drives one batch at a time through the phases of Paxos Made Simple §2.2. A
+ * fast accept starts in `accepting`.
  *
  * A phase waits for as long as its votes may still come. If they are lost, its rounds end undecided, and the proposer
  * starts new ones. The batch counts the votes itself, so a phase takes one step instead of one for each member. The
@@ -37,7 +37,7 @@ export const proposerMachine = setup({
     input: {} as { readonly worker: { readonly work: ProposerWork } },
   },
   guards: {
-    isOpening: ({ context }) => context.worker.work.isOpening,
+    isFastPath: ({ context }) => context.worker.work.isFastPath,
     isBound: ({ context }) => context.worker.work.isBound,
     mayBeLate: ({ context }) => !context.worker.work.shouldGiveUp,
   },
@@ -56,7 +56,7 @@ export const proposerMachine = setup({
     idle: {
       on: {
         PROPOSE: [
-          { guard: 'isOpening', target: 'accepting', actions: 'accept' },
+          { guard: 'isFastPath', target: 'accepting', actions: 'accept' },
           { target: 'preparing', actions: 'prepare' },
         ],
       },

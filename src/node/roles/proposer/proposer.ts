@@ -3,24 +3,24 @@ import { type Ballot, type BallotSource, higherBallot, NO_BALLOT } from '../../.
 import type { Decide, Write } from '../../../protocol/messages.ts';
 import type { Round } from '../../../protocol/proposer.ts';
 import { isOfEpochs, isOfSystem, type RegisterState } from '../../../protocol/register.ts';
-import { OpenedNames } from '../../../protocol/round-zero.ts';
+import { FastProposedNames } from '../../../protocol/round-zero.ts';
 import type { MemberContext } from '../context.ts';
 import { BatchQueue } from '../flow/batch-queue.ts';
 import { BatchWindow } from '../flow/batch-window.ts';
 import type { Learner } from '../learner.ts';
-import { batchBytesMaxOf, openingLimits, roundLimits } from '../message-limits.ts';
+import { batchBytesMaxOf, fastAcceptLimits, roundLimits } from '../message-limits.ts';
 import type { Messenger } from '../messenger.ts';
 import { type Worker, workerPool } from '../workers.ts';
-import { OpeningBatch } from './opening-batch.ts';
-import { OpeningSeries } from './opening-series.ts';
+import { FastAcceptBatch } from './fast-accept-batch.ts';
+import { FastAcceptSeries } from './fast-accept-series.ts';
 import { type ProposerWork, proposerMachine } from './proposer-machine.ts';
 import { RoundBatch } from './round-batch.ts';
 import type { Task } from './task.ts';
 
 /**
- * The proposer of a member. It gets registers decided in batches, one for each worker. It opens them in one round
+ * The proposer of a member. It gets registers decided in batches, one for each worker. It fast-proposes them in one round
  * trip if it has a ballot for that: round 0 at the home, or a floor that it has raised. Otherwise, and for registers that
- * an opening left undecided, it uses rounds with both phases.
+ * a fast accept left undecided, it uses rounds with both phases.
  */
 export class Proposer {
   readonly #context: MemberContext;
@@ -28,13 +28,13 @@ export class Proposer {
   readonly #messenger: Messenger;
   readonly #learner: Learner;
   readonly #ballots: BallotSource;
-  readonly #openings: BatchQueue<Task>;
+  readonly #fastAccepts: BatchQueue<Task>;
   readonly #proposals: BatchQueue<Task>;
   readonly #freeWorker: () => Worker<ProposerWork>;
   readonly #acceptor: { readonly floor: Ballot };
-  readonly #unsavedOpenings = new OpenedNames();
-  /** The ballot at which this member opens registers, unless a floor has outbid it. */
-  #series: OpeningSeries | undefined;
+  readonly #unsavedFastAccepts = new FastProposedNames();
+  /** The ballot at which this member fast-proposes registers, unless a floor has outbid it. */
+  #series: FastAcceptSeries | undefined;
   /** The highest floor that other members have reported, or that this one has asked for. */
   #reportedFloor = NO_BALLOT;
 
@@ -49,18 +49,19 @@ export class Proposer {
     const { self, settings, transport, store, rules } = context;
     this.#context = context;
     this.#lifetime = context.lifetime.child();
-    this.#lifetime.onEnd(() => this.stopOpening());
+    this.#lifetime.onEnd(() => this.stopFastPath());
     this.#messenger = messenger;
     this.#learner = learner;
     this.#acceptor = acceptor;
-    if (rules.isHome(self, store.identity.members)) this.openAt(rules.openingBallot(self, store.identity.incarnation));
+    if (rules.isHome(self, store.identity.members))
+      this.startFastPath(rules.fastAcceptBallot(self, store.identity.incarnation));
     this.#ballots = rules.newBallotSource(self, store.identity.incarnation);
     this.#freeWorker = workerPool(context, 'proposer', proposerMachine);
     const batchWindow = new BatchWindow(context, isSpread);
-    this.#openings = new BatchQueue(
-      openingLimits(settings, transport, batchWindow),
+    this.#fastAccepts = new BatchQueue(
+      fastAcceptLimits(settings, transport, batchWindow),
       (task) => task.bytes,
-      (tasks) => batchWindow.run(tasks.length, () => this.#openBatch(tasks)),
+      (tasks) => batchWindow.run(tasks.length, () => this.#fastProposeBatch(tasks)),
       context,
       settings.gatherDelayMs,
       (task) => task.dueMs,
@@ -75,15 +76,15 @@ export class Proposer {
   }
 
   /** Proposes a task's register in one round trip if that is possible, and with both phases otherwise. */
-  open(task: Task): void {
+  fastPropose(task: Task): void {
     // System registers always take both phases. Those of epochs stay in use after round 0 and floors have ended,
-    // and a rule of retirement must be saved as decided, whereas an opening only marks it in memory.
+    // and a rule of retirement must be saved as decided, whereas a fast accept only marks it in memory.
     if (this.#liveSeries === undefined || isOfSystem(task.name)) this.propose(task);
-    else if (this.#mayPropose(task)) this.#openings.add(task);
+    else if (this.#mayPropose(task)) this.#fastAccepts.add(task);
   }
 
   /** Whether a new register takes one round trip at this member. */
-  get isOpening(): boolean {
+  get isFastPath(): boolean {
     return this.#liveSeries !== undefined;
   }
 
@@ -102,19 +103,19 @@ export class Proposer {
     return this.#reportedFloor;
   }
 
-  /** Opens registers at a ballot from now on. Phase 1 must be finished for every register that the store lacks. */
-  openAt(ballot: Ballot): void {
+  /** Fast-proposes registers at a ballot from now on. Phase 1 must be finished for every register that the store lacks. */
+  startFastPath(ballot: Ballot): void {
     this.#series?.stop();
-    this.#series = new OpeningSeries(this.#context, this.#messenger, ballot);
+    this.#series = new FastAcceptSeries(this.#context, this.#messenger, ballot);
   }
 
   /** Goes back to rounds with both phases. */
-  stopOpening(): void {
+  stopFastPath(): void {
     this.#series?.stop();
     this.#series = undefined;
   }
 
-  get #liveSeries(): OpeningSeries | undefined {
+  get #liveSeries(): FastAcceptSeries | undefined {
     const series = this.#series;
     return series === undefined || this.#context.rules.isOutbid(series.ballot, this.floor) ? undefined : series;
   }
@@ -134,13 +135,13 @@ export class Proposer {
     this.#lifetime.end();
   }
 
-  async #openBatch(tasks: readonly Task[]): Promise<void> {
+  async #fastProposeBatch(tasks: readonly Task[]): Promise<void> {
     const { store, fail } = this.#context;
     const names = tasks.map(({ name }) => name);
     try {
-      // Check the unsaved openings and the store at the same moment. This incarnation never opened a register that is
+      // Check the unsaved fast accepts and the store at the same moment. This incarnation never fast-proposed a register that is
       // in neither.
-      const unsaved = new Set(names.filter((name) => this.#unsavedOpenings.has(name)));
+      const unsaved = new Set(names.filter((name) => this.#unsavedFastAccepts.has(name)));
       const series = this.#series;
       const states = store.find(names) ?? (await store.load(names));
       // States that were loaded before a floor was ready say nothing about that floor.
@@ -148,15 +149,15 @@ export class Proposer {
         for (const task of tasks) this.propose(task);
         return;
       }
-      const opening = this.#selectOpenable(tasks, states, unsaved);
-      if (opening !== undefined) await this.#runOpening(series, opening.tasks, opening.writes);
+      const fastAccept = this.#selectForFastPath(tasks, states, unsaved);
+      if (fastAccept !== undefined) await this.#runFastAccept(series, fastAccept.tasks, fastAccept.writes);
     } catch (cause) {
       fail(cause);
     }
   }
 
-  /** Selects the tasks whose registers may be opened. The others continue in rounds with both phases. */
-  #selectOpenable(
+  /** Selects the tasks whose registers may be fast-proposed. The others continue in rounds with both phases. */
+  #selectForFastPath(
     candidates: readonly Task[],
     states: ReadonlyMap<string, RegisterState>,
     unsaved: ReadonlySet<string>,
@@ -174,14 +175,14 @@ export class Proposer {
         continue;
       }
       const state = states.get(name);
-      if (proposal === null || !rules.mayOpen(state, unsaved.has(name))) {
+      if (proposal === null || !rules.mayFastPropose(state, unsaved.has(name))) {
         this.#continueFrom(task, state);
         continue;
       }
       // The task may have grown: its writer gave up meanwhile, and the next one has a larger value.
       bytes += task.bytes;
       if (writes.length > 0 && bytes > batchBytesMax) {
-        this.#openings.add(task);
+        this.#fastAccepts.add(task);
         continue;
       }
       tasks.set(name, task);
@@ -190,25 +191,25 @@ export class Proposer {
     return writes.length === 0 ? undefined : { tasks, writes };
   }
 
-  /** Continues with a register that the store already knows, and that therefore cannot be opened. */
+  /** Continues with a register that the store already knows, and that therefore cannot be fast-proposed. */
   #continueFrom(task: Task, state: RegisterState | undefined): void {
     if (state?.decided && state.accepted !== null) {
       this.#learner.learn([{ type: 'decide', name: task.name, decision: state.accepted }]);
     } else this.propose(task);
   }
 
-  #runOpening(series: OpeningSeries, tasks: ReadonlyMap<string, Task>, writes: readonly Write[]): Promise<void> {
+  #runFastAccept(series: FastAcceptSeries, tasks: ReadonlyMap<string, Task>, writes: readonly Write[]): Promise<void> {
     if (this.#lifetime.hasEnded || this.#context.store.isSealed) return Promise.resolve();
     const worker = this.#freeWorker();
-    const opening = series.next(writes);
-    this.#unsavedOpenings.add(opening);
+    const fastAccept = series.next(writes);
+    this.#unsavedFastAccepts.add(fastAccept);
     for (const task of tasks.values()) task.beginAttempt();
-    const batch = new OpeningBatch(this.#context, this.#messenger, worker, opening, series, {
-      onSaved: () => this.#unsavedOpenings.onSaved(opening),
+    const batch = new FastAcceptBatch(this.#context, this.#messenger, worker, fastAccept, series, {
+      onSaved: () => this.#unsavedFastAccepts.onSaved(fastAccept),
       onDone: (outcomes, isWhole) => {
         if (isWhole) {
-          this.#learner.onOwnChosen(opening);
-          series.onChosen(opening.number);
+          this.#learner.onOwnChosen(fastAccept);
+          series.onChosen(fastAccept.number);
         }
         this.#context.emit({ type: 'proposed', isOpening: true, outcomes });
         this.#onOutcomes(tasks, outcomes, isWhole);
@@ -241,7 +242,7 @@ export class Proposer {
 
   /**
    * Handles the outcomes of a batch, one for each task.
-   * @param isWhole whether the other members learn of the chosen writes by the number of their opening.
+   * @param isWhole whether the other members learn of the chosen writes by the number of their fast accept.
    */
   #onOutcomes(tasks: ReadonlyMap<string, Task>, all: readonly Round[], isWhole: boolean): void {
     const { emit, announcer, rules, store } = this.#context;

@@ -12,7 +12,7 @@ import type { ProposerWork } from './proposer-machine.ts';
  * proposer starts a new one at a higher ballot. So a ballot that has carried a value never carries another.
  */
 export class RoundBatch extends WorkerBatch implements ProposerWork {
-  readonly isOpening = false;
+  readonly isFastPath = false;
   readonly #rounds: Map<string, Round>;
   readonly #onDone: (outcomes: readonly Round[]) => void;
   #phase: 'preparing' | 'accepting' = 'preparing';

@@ -11,7 +11,7 @@ const SLOW_BACKOFF_MS_MAX = 5_000;
 
 /** Gets the registers of tasks decided: see `Proposer`. */
 export interface Proposing {
-  open(task: Task): void;
+  fastPropose(task: Task): void;
   propose(task: Task): void;
 }
 
@@ -52,7 +52,7 @@ export class Tasks {
    */
   write(name: string, proposal: Proposal, settle: (result: TaskResult) => void): void {
     const task = this.#join(name, proposal, settle);
-    if (task !== undefined) this.#proposer.open(task);
+    if (task !== undefined) this.#proposer.fastPropose(task);
   }
 
   /** Runs a round for a register about which a read got conflicting answers. It proposes no value of its own. */

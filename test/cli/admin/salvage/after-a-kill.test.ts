@@ -7,7 +7,7 @@ import { salvageMembers } from '../../../../src/cli/admin/recovery/salvage.ts';
 import { describeRewrite } from '../../../../src/cli/members/loss-report.ts';
 import { describeSalvage } from '../../../../src/cli/members/salvage-report.ts';
 import type { RegisterState } from '../../../../src/protocol/register.ts';
-import { openingBallot } from '../../../../src/protocol/round-zero.ts';
+import { fastAcceptBallot } from '../../../../src/protocol/round-zero.ts';
 import { openStore } from '../../../../src/store/open.ts';
 import type { SqliteStore } from '../../../../src/store/sqlite-store.ts';
 import { verifyStore } from '../../../../src/store/verify.ts';
@@ -136,8 +136,8 @@ test('a store that was closed after a failure lacks no log, although its identit
 });
 
 describe('killed stores, each with a damaged block', () => {
-  const opened = (opId: string, incarnation: number): RegisterState => {
-    const ballot = openingBallot('n1', incarnation);
+  const fastAccepted = (opId: string, incarnation: number): RegisterState => {
+    const ballot = fastAcceptBallot('n1', incarnation);
     return {
       promised: ballot,
       accepted: { ballot, proposal: { opId, value: Buffer.from(`<${opId}>`) } },
@@ -163,7 +163,7 @@ describe('killed stores, each with a damaged block', () => {
     if (epoch > 0) await cluster.enter(epoch);
     const { incarnation } = (cluster.stores[0] as SqliteStore).identity;
     for (const store of cluster.stores) {
-      for (const name of NAMES) await store.save([change(name, opened(name, incarnation))]);
+      for (const name of NAMES) await store.save([change(name, fastAccepted(name, incarnation))]);
     }
     const made = await salvageKilled(cluster, ['<a.20x>', '<a.25x>', '<a.30x>']);
     expect(made).toMatchObject({ registers: NAMES.length, loss: { doubt: { names: [], unnamed: 3 } } });
@@ -184,14 +184,14 @@ describe('killed stores, each with a damaged block', () => {
     expect(describeSalvage(made)).toMatch(/probably safe.*:\n {2}a\n/);
   });
 
-  test('do not settle a name by an opening that the home has lost, and repeated with another value', async () => {
+  test('do not settle a name by a fast accept that the home has lost, and repeated with another value', async () => {
     const cluster = await openCluster();
     const [n1, n2, n3] = cluster.stores as [SqliteStore, SqliteStore, SqliteStore];
-    const earlier = opened('earlier', n1.identity.incarnation);
+    const earlier = fastAccepted('earlier', n1.identity.incarnation);
     await n1.close();
     const restarted = await openStore({ dataDir: cluster.from[0] ?? '' });
     cluster.stores[0] = restarted;
-    const chosen = opened('chosen', restarted.identity.incarnation);
+    const chosen = fastAccepted('chosen', restarted.identity.incarnation);
     for (const store of [n2, n3]) await store.save([change('a', earlier)]);
     await restarted.save([change('a', chosen)]);
     await n2.save([change('a', chosen, earlier)]);

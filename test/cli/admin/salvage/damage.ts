@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Dice } from '../../../faults/simulation/dice.ts';
-import type { Truth } from './judge.ts';
+import type { Truth } from './checker.ts';
 
 export const PAGE_BYTES = 4_096;
 const JOURNAL = ['stele.sqlite', 'stele.sqlite-wal'] as const;

@@ -15,13 +15,13 @@ import {
   UNTOUCHED,
 } from '../../../../src/protocol/register.ts';
 import { encodeEntry } from '../../../../src/protocol/retirement-log.ts';
-import { mayOpen, openingBallot } from '../../../../src/protocol/round-zero.ts';
+import { fastAcceptBallot, mayFastPropose } from '../../../../src/protocol/round-zero.ts';
 import { initStore } from '../../../../src/store/init.ts';
 import { openStore } from '../../../../src/store/open.ts';
 import type { SqliteStore } from '../../../../src/store/sqlite-store.ts';
 import { Dice } from '../../../faults/simulation/dice.ts';
 import { erased, whole } from '../../../store/retiring.ts';
-import { MEMBERS } from './judge.ts';
+import { MEMBERS } from './checker.ts';
 import type { Stopped } from './trial.ts';
 
 /** A trial has the seed of its history times this, plus its number. */
@@ -51,7 +51,7 @@ class History {
   readonly #chosen = new Map<string, Accepted>();
   readonly #retired: string[] = [];
   readonly #earlier: NonNullable<Stopped['earlier']>[number][] = [];
-  /** The incarnation in which the home last opened each register. */
+  /** The incarnation in which the home last fast-proposed each register. */
   readonly #openedIn = new Map<string, number>();
   #round = 0;
   #writes = 0;
@@ -103,13 +103,13 @@ class History {
     }
   }
 
-  /** Opens in round 0 the registers that the home may open. Without its own vote they are not chosen. */
+  /** Fast-proposes in round 0 the registers that the home may fast-propose. Without its own vote they are not chosen. */
   async #open(own: Map<string, Proposal>, voters: SqliteStore[]): Promise<Map<string, Accepted>> {
     const home = this.#stores[0] as SqliteStore;
-    const ballot = openingBallot(home.identity.member, home.identity.incarnation);
+    const ballot = fastAcceptBallot(home.identity.member, home.identity.incarnation);
     const states = await home.load([...own.keys()]);
     const open = [...own].filter(([name]) =>
-      mayOpen(states.get(name), this.#openedIn.get(name) === ballot.incarnation),
+      mayFastPropose(states.get(name), this.#openedIn.get(name) === ballot.incarnation),
     );
     const votes = new Map(open.map(([name, proposal]) => [name, { ballot, proposal }]));
     const acceptors = new Map<string, string[]>();
@@ -158,13 +158,13 @@ class History {
     const [late, ...sealed] = this.#dice.shuffle(this.#stores) as [SqliteStore, SqliteStore, SqliteStore];
     const open = [...this.#written.keys()].filter((name) => !this.#retired.some((scope) => name.startsWith(scope)));
     const names = [...this.#retired.map((_, at) => retirementEntryOf(at + 1)), ...open];
-    const carryover = await highestIn(sealed, names);
-    for (const [name, decision] of carryover) this.#chosen.set(name, decision);
+    const transferredState = await highestIn(sealed, names);
+    for (const [name, decision] of transferredState) this.#chosen.set(name, decision);
     const replicas = this.#stores.map(({ identity: { member, storeId } }) => ({ member, storeId }));
     for (const store of [...sealed, late]) {
       await store.seal();
       await update(store, names, (state, name) => {
-        const accepted = carryover.get(name);
+        const accepted = transferredState.get(name);
         return adopted(state, accepted && { accepted, decided: true });
       });
       await store.enter({ number: store.identity.epoch + 1, replicas });

@@ -25,7 +25,7 @@ const { values } = parseArgs({
 
 async function run(): Promise<void> {
   const path = pathToFileURL(resolve(values.src, 'admin/recovery/salvage.js'));
-  const judged: { salvageMembers: typeof salvageMembers } = await import(path.href);
+  const checked: { salvageMembers: typeof salvageMembers } = await import(path.href);
   const counts = { trials: 0, failed: 0, 'of a majority, and whole': 0, 'with doubt': 0, 'with names': 0, names: 0 };
   for (let at = 0; at < Number(values.histories); at += 1) {
     const history = Number(values.first) + at;
@@ -33,7 +33,7 @@ async function run(): Promise<void> {
     const stopped = await makeHistory(directory, history);
     for (let number = 1; number <= Number(values.trials); number += 1) {
       const seed = SEEDS_PER_HISTORY * history + number;
-      const { violations, ofMajority } = await trial(stopped, seed, judged.salvageMembers);
+      const { violations, ofMajority } = await trial(stopped, seed, checked.salvageMembers);
       for (const violation of violations) console.log(`history ${history}, trial ${number}: ${violation}`);
       counts.trials += 1;
       counts.failed += Number(violations.length > 0);

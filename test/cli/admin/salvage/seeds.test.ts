@@ -7,7 +7,7 @@ import { editedSource } from '../../../support/edited-source.ts';
 import { temporaryDirectory } from '../../../support/host.ts';
 import { IS_LONG, sample } from '../../../support/long.ts';
 import { makeHistory, SEEDS_PER_HISTORY } from './history.ts';
-import { MISTAKES } from './mistakes.ts';
+import { SEEDED_BUGS } from './seeded-bugs.ts';
 import { type Stopped, trial } from './trial.ts';
 
 const HISTORIES = Array.from({ length: 20 }, (_, at) => at + 1);
@@ -35,7 +35,7 @@ test.each(sample(HISTORIES, 1))(
   600_000,
 );
 
-test.each(sample(MISTAKES, 4))('the judge finds the mistake: $name', async (mistake) => {
+test.each(sample(SEEDED_BUGS, 4))('the checker finds the mistake: $name', async (mistake) => {
   const folder = editedSource(mistake.name, [mistake]);
   onTestFinished(() => rm(folder, { recursive: true, force: true }));
   // Vitest loads what is below `node_modules` as it is.

@@ -4,8 +4,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { salvageMembers } from '../../../../src/cli/admin/recovery/salvage.ts';
 import { Dice } from '../../../faults/simulation/dice.ts';
 import { snapshotOf } from '../../../support/snapshot.ts';
+import { type Checked, check, checkFurtherSource, MEMBERS, type Truth } from './checker.ts';
 import { damageOf } from './damage.ts';
-import { type Judged, judge, judgeFurtherSource, MEMBERS, type Truth } from './judge.ts';
 
 /** The directory with the stores of three stopped members, and what they were told. */
 export interface Stopped {
@@ -23,7 +23,7 @@ interface Sources {
 export interface Outcome {
   readonly violations: readonly string[];
   /** The salvage without the further source, if it had a majority of the directories and could read any. */
-  readonly ofMajority: Judged | undefined;
+  readonly ofMajority: Checked | undefined;
 }
 
 /** Damages copies of some of the stores as a seed says, and salvages them: first alone, then with a further source. */
@@ -55,15 +55,15 @@ class Trial {
     for (const member of members) from.push(await this.#copy(join(this.#stopped.directory, member)));
     this.#damage(from, dice.pick([1, 1, 2, 3]));
     const intact = from.filter((dataDir) => !this.#damaged.has(dataDir)).length;
-    const first = await this.#judged({ from, backups: [] }, members.length > 1, intact > 1);
+    const first = await this.#checked({ from, backups: [] }, members.length > 1, intact > 1);
 
     const { kind, isStale, isMember, ...further } = await this.#furtherSource(members, from);
     const isSound =
       intact > 1 && !further.from.some((dataDir) => this.#damaged.has(dataDir) && !from.includes(dataDir));
     const sources = { ...further, from: dice.shuffle([...from, ...further.from]) };
-    const second = await this.#judged(sources, members.length > 1 || isMember, isSound, `with ${kind}, `);
+    const second = await this.#checked(sources, members.length > 1 || isMember, isSound, `with ${kind}, `);
     if (first !== undefined && second !== undefined) {
-      const violations = judgeFurtherSource(first, second, this.#stopped.truth, isStale ? members.length : undefined);
+      const violations = checkFurtherSource(first, second, this.#stopped.truth, isStale ? members.length : undefined);
       this.#violations.push(...violations.map((violation) => `with ${kind}, ${violation}`));
     }
     await rm(this.#copies, { recursive: true });
@@ -112,7 +112,7 @@ class Trial {
   }
 
   /** Salvages some sources, and notes the violations. Returns undefined if the salvage rightly refuses them. */
-  async #judged(sources: Sources, hasMajority: boolean, isSound: boolean, prefix = ''): Promise<Judged | undefined> {
+  async #checked(sources: Sources, hasMajority: boolean, isSound: boolean, prefix = ''): Promise<Checked | undefined> {
     const before = await Promise.all(sources.from.map(snapshotOf));
     const warnings: string[] = [];
     const to = [join(this.#copies, `new-${++this.#made}`)];
@@ -120,15 +120,15 @@ class Trial {
     const made = await this.#salvage({ ...options, warn: (line) => warnings.push(line) }).catch((error: Error) => {
       if (!/Nothing of a store can be read|a later version of stele/.test(error.message)) throw error;
     });
-    const judged = made && (await judge(made, this.#stopped.truth, hasMajority));
+    const checked = made && (await check(made, this.#stopped.truth, hasMajority));
     // Without its log and its lock file, a store can be byte for byte one that was closed earlier.
     const isExcused = warnings.some((line) => line.includes('nothing shows that its store was closed'));
-    const violations = (judged?.violations ?? []).filter((violation) => !(isExcused && violation.isOfLoss));
+    const violations = (checked?.violations ?? []).filter((violation) => !(isExcused && violation.isOfLoss));
     const found = violations.map(({ what }) => what);
     if (!isDeepStrictEqual(await Promise.all(sources.from.map(snapshotOf)), before))
       found.push('it changed the old files');
     if (made?.loss.isNone === false && isSound) found.push('it doubts an intact majority');
     this.#violations.push(...found.map((what) => prefix + what));
-    return judged || undefined;
+    return checked || undefined;
   }
 }

@@ -10,7 +10,7 @@ const ROUND_MINUTES = 2;
 const KEEP = '6m';
 /** Until then the sets of backups pile up, and the first registers are not retired. */
 const WARM_UP_MINUTES = 20;
-const JUDGED_MINUTES_MIN = 40;
+const CHECKED_MINUTES_MIN = 40;
 const GROWTH_MAX = 1.25;
 /** No fault restarts stele-2 or nats-2, so a leak shows there. */
 const PODS = ['stele-1', 'stele-2', 'stele-3', 'nats-1', 'nats-2', 'nats-3'];
@@ -50,7 +50,7 @@ export async function soak(site: Site, minutes: number): Promise<void> {
     console.log(`    ${JSON.stringify(samples.at(-1))}`);
   }
   await until(operator.run, 'stele members verify && stele stream verify');
-  if (minutes < JUDGED_MINUTES_MIN) console.log(`  Growth is judged only from ${JUDGED_MINUTES_MIN} minutes on.`);
+  if (minutes < CHECKED_MINUTES_MIN) console.log(`  Growth is judged only from ${CHECKED_MINUTES_MIN} minutes on.`);
   else assert.deepEqual(rising(samples.slice(WARM_UP_MINUTES / ROUND_MINUTES)), [], 'These figures keep rising.');
 }
 

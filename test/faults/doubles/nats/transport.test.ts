@@ -58,13 +58,13 @@ class Processes {
     const transport = this.#opened.get(from)?.transport as Transport;
     const sender = senderOf(from);
     const probe = { type: 'probe', sender } as const;
-    const hello = { credentials: sender, members: from.members, enrolled: true, remembers: [] };
+    const heartbeat = { credentials: sender, members: from.members, enrolled: true, remembers: [] };
     const onAnswer = (answer: PeerMessage) => void this.#events.add(`${answer.sender.session} answers`);
     const send = {
       tell: () => transport.tell(probe),
       ask: () => transport.ask(probe, onAnswer),
       askOne: () => transport.askOne(to, probe, onAnswer, () => void this.#events.add('nobody')),
-      announce: () => transport.announce({ type: 'presence', sender, hello, stage: 'serving' }, onAnswer),
+      announce: () => transport.announce({ type: 'presence', sender, heartbeat, stage: 'serving' }, onAnswer),
     }[way];
     this.#events.clear();
     for (let count = 0; count < (way === 'askOne' ? REPEATS : 1); count += 1) {

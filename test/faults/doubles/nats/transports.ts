@@ -33,7 +33,7 @@ export function realTransports(connection: NatsConnection, prefix: string): Tran
   };
 }
 
-/** The network of the simulation, without faults and without judges. */
+/** The network of the simulation, without faults and without checkers. */
 export function simulatedTransports(seed: number): Transports {
   const timeline = new Timeline();
   const nothing = () => undefined;

@@ -9,7 +9,7 @@ import { MemoryStore } from '../../../../src/testing/memory-store.ts';
 import { freshDirectory } from '../../../store/world.ts';
 import { Dice } from '../../simulation/dice.ts';
 import { type Disk, emptyDisk } from '../../simulation/disk.ts';
-import { openUnjudged } from '../../simulation/service/unjudged-store.ts';
+import { openUnchecked } from '../../simulation/service/unchecked-store.ts';
 import { Timeline } from '../../simulation/timeline.ts';
 
 /** Not in the order in which they take charge. */
@@ -88,7 +88,7 @@ export async function simulatedBench(seed: number): Promise<Bench & { readonly d
       last.isAlive = false;
       const process = { timeline, dice, isAlive: true, enter: (run: () => void) => process.isAlive && run() };
       last = process;
-      return openUnjudged(disk, process);
+      return openUnchecked(disk, process);
     },
     settle: async (call) => {
       let isOver = false;

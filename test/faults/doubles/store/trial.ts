@@ -46,7 +46,7 @@ export class Trial {
     applyAmong(this.retired, this.saved);
   }
 
-  /** Returns whether the store may have erased a register: a retired one, or a carryover that has served. */
+  /** Returns whether the store may have erased a register: a retired one, or a state transfer that has served. */
   mayLack(name: string): boolean {
     return isErasable(name, this.retired, this.store.identity.epoch);
   }

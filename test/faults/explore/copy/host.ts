@@ -11,7 +11,7 @@ import { type Change, type RegisterState, UNTOUCHED } from '../../../../src/prot
 import { MemoryStore } from '../../../../src/testing/memory-store.ts';
 import { ManualClock } from '../../../support/member/manual-clock.ts';
 import { processOf } from '../../../support/member/process.ts';
-import { type Disk, REGISTER, type Rules, replicaOf } from './world.ts';
+import { type Disk, REGISTER, type Rules, replicaOf } from './config.ts';
 
 /** A store that starts from a disk of the search, and records the disk after each write. */
 export class Host extends MemoryStore {

@@ -1,6 +1,6 @@
 import { Interner } from '../interner.ts';
+import type { Disk, Truth } from './config.ts';
 import type { Copy } from './procedures.ts';
-import type { Disk, Truth } from './world.ts';
 
 /** A state of the search. Equal parts are the same object: see `Parts`. */
 export interface State {

@@ -1,15 +1,15 @@
 import type { Pull, Pulled } from '../../../../src/common/formats/journal.ts';
-import { CarryoverSearch } from '../../../../src/node/cluster/change/carryover.ts';
 import { enterEpoch } from '../../../../src/node/cluster/change/entering.ts';
 import { StateTransfer } from '../../../../src/node/cluster/change/state-transfer.ts';
+import { TransferSearch } from '../../../../src/node/cluster/change/transfer-search.ts';
 import { FloorJournals } from '../../../../src/node/follow/floor-journals.ts';
 import { PeerNames } from '../../../../src/node/follow/lists/peer-names.ts';
 import { PeerJournal } from '../../../../src/node/follow/peer-journal.ts';
 import { ReadWindow } from '../../../../src/node/follow/read-window.ts';
 import { GoneError, type Source } from '../../../../src/node/follow/source.ts';
 import type { Accepted } from '../../../../src/protocol/register.ts';
+import { type Chosen, type Disk, REGISTER, type Rules, replicaOf, voteOf } from './config.ts';
 import { Host } from './host.ts';
-import { type Chosen, type Disk, REGISTER, type Rules, replicaOf, voteOf } from './world.ts';
 
 /*
  * The shipped procedures, as functions from disks to disks.
@@ -58,8 +58,8 @@ export async function replay(copy: Copy, rules: Rules): Promise<Progress> {
   return { writes: host.writes, pull: awaited };
 }
 
-/** Enters an epoch with its carryover. Returns the disk after each write. */
-export async function saveCarryover(disk: Disk, choice: Chosen, rules: Rules): Promise<readonly Disk[]> {
+/** Enters an epoch with its transferred state. Returns the disk after each write. */
+export async function saveTransferredState(disk: Disk, choice: Chosen, rules: Rules): Promise<readonly Disk[]> {
   const host = await Host.on(disk, rules);
   if (choice.carried !== null) await host.take([{ type: 'decide', name: REGISTER, decision: choice.carried }]);
   await enter(host, choice);
@@ -86,7 +86,7 @@ export async function follow(disk: Disk, peer: Disk, rules: Rules): Promise<Disk
 /**
  * Compares sealed stores.
  * @param answering the disks that answer the pulls, in the same order.
- * @returns what the carryover decides. Undefined if the comparison fails.
+ * @returns what the transferred state decides. Undefined if the comparison fails.
  */
 export async function collect(
   sealed: readonly Disk[],
@@ -98,13 +98,13 @@ export async function collect(
   const seals = hosts.map(({ disk, follows }) => ({ ...replicaOf(disk.member), commit: disk.commits, follows }));
   const sourceOf = ({ member }: { member: string }) =>
     (sources.find(({ disk }) => disk.member === member) as Host).journal;
-  const search = new CarryoverSearch((hosts[0] as Host).context, seals, sourceOf, () => Number.POSITIVE_INFINITY);
+  const search = new TransferSearch((hosts[0] as Host).context, seals, sourceOf, () => Number.POSITIVE_INFINITY);
   const step = { signal: NEVER_ABORTED, waitsFor: () => undefined, pause: () => new Promise<void>(() => undefined) };
   const isDone = await unlessGone(() => search.run(step, () => true));
   return isDone ? { carried: search.registers[0]?.accepted ?? null } : undefined;
 }
 
-/** Reads a journal for a floor. Returns whether the store knows the register afterwards, and so does not open it. */
+/** Reads a journal for a floor. Returns whether the store knows the register afterwards, and so does not fast-propose it. */
 export async function knowsForFloor(disk: Disk, peer: Disk, rules: Rules): Promise<boolean> {
   const [host, { journal }] = [await Host.on(disk, rules), await Host.on(peer, rules)];
   const parts = { sourceOf: () => journal, follows: () => host.follows, take: host.take, reserve: host.take };

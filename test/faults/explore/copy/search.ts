@@ -1,17 +1,17 @@
 import type { Found, Limits } from '../breadth-first.ts';
 import { StateTable } from '../table.ts';
-import { violationIn } from './judge.ts';
+import { violationIn } from './checker.ts';
+import { emptyDisk, type ModelConfig, type Rules, SHIPPED } from './config.ts';
 import { Parts, type State } from './parts.ts';
 import { Steps } from './steps.ts';
-import { emptyDisk, type Rules, SHIPPED, type WorldSpec } from './world.ts';
 
 export interface Report extends Found<string> {
   /** The shortest way to the violation, in words; empty if there is none. */
   readonly story: readonly string[];
 }
 
-/** Searches a world breadth first. Unlike `breadthFirst`, it awaits its steps, because the shipped classes are asynchronous. */
-export async function search(spec: WorldSpec, limits: Limits, rules: Rules = SHIPPED): Promise<Report> {
+/** Searches a model configuration breadth first. Unlike `breadthFirst`, it awaits its steps, because the shipped classes are asynchronous. */
+export async function search(spec: ModelConfig, limits: Limits, rules: Rules = SHIPPED): Promise<Report> {
   const startedMs = limits.now();
   const parts = new Parts();
   const disks = [...new Set(spec.epochs.join(''))].map((member) => emptyDisk(spec, member));

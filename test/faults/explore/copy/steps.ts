@@ -1,21 +1,21 @@
 import { NO_EPOCH } from '../../../../src/protocol/epochs.ts';
 import type { Request } from '../../../../src/protocol/messages.ts';
 import { majority } from '../../../../src/protocol/quorum.ts';
-import { Host } from './host.ts';
-import type { Parts, State } from './parts.ts';
-import { type Copy, collect, follow, replay, saveCarryover } from './procedures.ts';
 import {
   type Chosen,
   type Disk,
   emptyDisk,
   epochOf,
+  type ModelConfig,
   proposalOn,
   REGISTER,
   type Rules,
   replicaOf,
   voteOf,
-  type WorldSpec,
-} from './world.ts';
+} from './config.ts';
+import { Host } from './host.ts';
+import type { Parts, State } from './parts.ts';
+import { type Copy, collect, follow, replay, saveTransferredState } from './procedures.ts';
 
 export type Step = readonly [next: State, story: string];
 
@@ -24,13 +24,13 @@ const COMMITS_MAX = 4;
 
 /** Everything that can happen next in one state. */
 export class Steps {
-  readonly #spec: WorldSpec;
+  readonly #spec: ModelConfig;
   readonly #rules: Rules;
   readonly #parts: Parts;
   readonly #state: State;
   readonly #all: Step[] = [];
 
-  constructor(spec: WorldSpec, rules: Rules, parts: Parts, state: State) {
+  constructor(spec: ModelConfig, rules: Rules, parts: Parts, state: State) {
     this.#spec = spec;
     this.#rules = rules;
     this.#parts = parts;
@@ -45,7 +45,7 @@ export class Steps {
       else {
         await this.#vote(disk);
         await this.#follow(disk);
-        await this.#saveCarryover(disk);
+        await this.#saveTransferredState(disk);
         await this.#beginCopies(disk);
       }
     }
@@ -88,7 +88,7 @@ export class Steps {
     }
   }
 
-  async #saveCarryover(disk: Disk): Promise<void> {
+  async #saveTransferredState(disk: Disk): Promise<void> {
     const choice = this.#state.truth.choices[disk.epoch];
     if (!choice?.seals.includes(replicaOf(disk.member).storeId) || !this.#mayEnter(disk, choice)) return;
     const writes = await this.#writesOfTakeOver(disk, choice);
@@ -143,7 +143,7 @@ export class Steps {
     return this.#parts.once('replay', [copy], () => replay(copy, this.#rules));
   }
 
-  /** Any set of stores that is enough seals itself, and the next epoch is chosen with its carryover. */
+  /** Any set of stores that is enough seals itself, and the next epoch is chosen with its transferred state. */
   async #endEpoch(): Promise<void> {
     const { disks, truth } = this.#state;
     const { hasEnded, hasContinuing } = this.#rules;
@@ -174,7 +174,7 @@ export class Steps {
     const journals = [...sealed, ...learners].map(({ member, commits }) => ({ ...replicaOf(member), commit: commits }));
     const seals = sealed.map(({ member }) => replicaOf(member).storeId);
     const { carried } = found;
-    const choice = { ...epoch, seals, carryover: [], journals, carried };
+    const choice = { ...epoch, seals, transferredState: [], journals, carried };
     const winner = truth.winner ?? (carried === null ? null : Number(carried.proposal.opId));
     const next = await Promise.all(disks.map((disk) => (sealed.includes(disk) ? this.#seal(disk, choice) : disk)));
     const story = `${sealed.map(({ member }) => member)} end epoch ${epoch.number - 1}, and carry ${carried ? 'the register' : 'nothing'} over`;
@@ -191,7 +191,9 @@ export class Steps {
   }
 
   #writesOfTakeOver(disk: Disk, choice: Chosen): Promise<readonly Disk[]> {
-    return this.#parts.once('save the carryover', [disk, choice], () => saveCarryover(disk, choice, this.#rules));
+    return this.#parts.once('save the carryover', [disk, choice], () =>
+      saveTransferredState(disk, choice, this.#rules),
+    );
   }
 
   #add(disk: Disk, story: string, copy: Copy | null = null): void {

@@ -1,23 +1,23 @@
 import type { Replica } from '../../../../src/protocol/epochs.ts';
 import { majority } from '../../../../src/protocol/quorum.ts';
 import { type Proposal, UNTOUCHED } from '../../../../src/protocol/register.ts';
-import { NAME, proposalOf } from '../world.ts';
+import { NAME, proposalOf } from '../config.ts';
+import { type Members, type ModelConfig, memberOf, NOWHERE, replicasOf } from './config.ts';
 import { heldBy, type StoreRecord } from './records.ts';
 import type { Rules } from './rules.ts';
 import type { Steps } from './steps.ts';
 import type { Chosen, Tables } from './tables.ts';
 import type { Words } from './words.ts';
-import { type Members, memberOf, NOWHERE, replicasOf, type WorldSpec } from './world.ts';
 
 /** From one epoch to the next: stores are sealed, members are chosen, and stores enter with what was decided before. */
 export class Changing {
-  readonly #world: WorldSpec;
+  readonly #config: ModelConfig;
   readonly #tables: Tables;
   readonly #rules: Rules;
   readonly #words: Words;
 
-  constructor(world: WorldSpec, tables: Tables, rules: Rules, words: Words) {
-    this.#world = world;
+  constructor(config: ModelConfig, tables: Tables, rules: Rules, words: Words) {
+    this.#config = config;
     this.#tables = tables;
     this.#rules = rules;
     this.#words = words;
@@ -29,14 +29,14 @@ export class Changing {
       if (record.isLost || record.hasLeft) continue;
       this.#seal(at, record, steps);
       if (!this.#rules.takesOverOnceChosen) this.#takeOverEarly(state, at, record, steps);
-      for (let epoch = 1; epoch < this.#world.epochs.length; epoch += 1) {
+      for (let epoch = 1; epoch < this.#config.epochs.length; epoch += 1) {
         const choice = this.#tables.chosenIn(state, epoch);
         if (choice === undefined || !this.#rules.mayEnter(record, choice)) continue;
         this.#takeOver(state, at, record, choice, steps);
         this.#adopt(state, at, record, epoch, steps);
       }
     }
-    for (let epoch = 1; epoch < this.#world.epochs.length; epoch += 1) this.#choose(state, epoch, steps);
+    for (let epoch = 1; epoch < this.#config.epochs.length; epoch += 1) this.#choose(state, epoch, steps);
   }
 
   /** What coordinators can propose now: any members that they want, by the seals of any majority. */
@@ -53,11 +53,11 @@ export class Changing {
       const seals = some.map(({ storeId }) => storeId);
       if (!this.#rules.hasEnded(before, seals)) continue;
       const held = some.map((one) => one.held);
-      const carryover = this.#rules.mustCarryOver(held) ? this.#rules.carriedOver(held) : null;
+      const transferredState = this.#rules.mustTransfer(held) ? this.#rules.transferred(held) : null;
       for (const replicas of wanted.map(replicasOf)) {
         if (!this.#rules.hasContinuing(before, replicas, seals) || !this.#mayName(state, replicas)) continue;
         const named = this.#rules.namesCountedSeals ? seals : sealed.map(({ storeId }) => storeId);
-        const choice = { number: epoch, replicas, seals: named, carryover };
+        const choice = { number: epoch, replicas, seals: named, transferredState };
         proposals.push(proposalOf(`${this.#tables.choices.numberOf(choice)}`));
       }
     }
@@ -72,7 +72,7 @@ export class Changing {
 
   #seal(at: number, record: StoreRecord, steps: Steps): void {
     const { storeId, epoch, isSealed } = record;
-    if (epoch === NOWHERE || epoch + 1 >= this.#world.epochs.length || (isSealed && this.#rules.staysSealed)) return;
+    if (epoch === NOWHERE || epoch + 1 >= this.#config.epochs.length || (isSealed && this.#rules.staysSealed)) return;
     const tell = () => (isSealed ? `${storeId} takes its seal back` : `${storeId} seals epoch ${epoch}`);
     steps.step(tell, [at, this.#tables.stores.numberOf({ ...record, isSealed: !isSealed })]);
   }
@@ -80,8 +80,8 @@ export class Changing {
   /** In one step, unless coordinators compete. */
   #choose(state: Int32Array, epoch: number, steps: Steps): void {
     if (this.#tables.chosenIn(state, epoch) !== undefined) return;
-    if (epoch === 1 && this.#world.coordinators.length > 0) return;
-    for (const { opId } of this.choicesIn(state, epoch, this.#world.epochs[epoch]?.wanted ?? [])) {
+    if (epoch === 1 && this.#config.coordinators.length > 0) return;
+    for (const { opId } of this.choicesIn(state, epoch, this.#config.epochs[epoch]?.wanted ?? [])) {
       const choice = Number(opId);
       steps.step(() => `chosen: ${this.#words.choice(choice)}`, [this.#tables.atChoices + epoch, 1 + choice]);
     }
@@ -97,17 +97,17 @@ export class Changing {
     return other === undefined ? undefined : this.#tables.storeIn(state, other);
   }
 
-  /** A store by whose seal the epoch was chosen saves the carryover and enters. The members before hold the carryover, as a register. */
+  /** A store by whose seal the epoch was chosen saves the transferred state and enters. The members before hold the transferred state, as a register. */
   #takeOver(state: Int32Array, at: number, record: StoreRecord, choice: Chosen, steps: Steps): void {
-    const { number, seals, carryover } = choice;
+    const { number, seals, transferredState } = choice;
     const { storeId, epoch, isSealed } = record;
     const before = this.#tables.chosenIn(state, epoch)?.replicas ?? [];
     if (before.filter((replica) => this.#tables.isThere(state, replica.storeId)).length < majority(before.length))
       return;
     if (epoch !== number - 1 || !isSealed || (!seals.includes(storeId) && this.#rules.takesOverBySeal)) return;
     const { stores } = this.#tables;
-    const saves = carryover !== null && this.#rules.savesCarryover;
-    const heir = saves ? stores.take(record, { type: 'decide', name: NAME, decision: carryover }) : record;
+    const saves = transferredState !== null && this.#rules.savesTransferredState;
+    const heir = saves ? stores.take(record, { type: 'decide', name: NAME, decision: transferredState }) : record;
     steps.step(() => `${storeId} enters epoch ${number} with its carryover`, [at, stores.enter(heir, number)]);
   }
 
@@ -117,11 +117,11 @@ export class Changing {
     for (const { opId } of this.choicesIn(
       state,
       record.epoch + 1,
-      this.#world.epochs[record.epoch + 1]?.wanted ?? [],
+      this.#config.epochs[record.epoch + 1]?.wanted ?? [],
     )) {
-      const { carryover } = this.#tables.choices.get(Number(opId));
-      if (carryover === null) continue;
-      const heir = this.#tables.stores.take(record, { type: 'decide', name: NAME, decision: carryover });
+      const { transferredState } = this.#tables.choices.get(Number(opId));
+      if (transferredState === null) continue;
+      const heir = this.#tables.stores.take(record, { type: 'decide', name: NAME, decision: transferredState });
       steps.step(() => `${record.storeId} saves a carryover`, [at, this.#tables.stores.numberOf(heir)]);
     }
   }

@@ -1,11 +1,11 @@
 import { compareBallots, NO_BALLOT } from '../../../../src/protocol/ballot.ts';
 import { isOfEpochs } from '../../../../src/protocol/register.ts';
 import { type Control, controlMaker } from '../control.ts';
+import type { ModelConfig } from './config.ts';
+import { CHANGES, config, epoch } from './configs.ts';
 import { type Rules, SHIPPED } from './rules.ts';
-import type { WorldSpec } from './world.ts';
-import { CHANGES, epoch, world } from './worlds.ts';
 
-const control = controlMaker<Rules, WorldSpec>(SHIPPED);
+const control = controlMaker<Rules, ModelConfig>(SHIPPED);
 
 /** Another way to take over what a member of the next epoch holds. */
 function adopting(adopt: Rules['adopted']): Partial<Rules> {
@@ -21,26 +21,26 @@ function adopting(adopt: Rules['adopted']): Partial<Rules> {
 const withoutPromise: Rules['adopted'] = (own, held) =>
   SHIPPED.adopted({ ...own, promised: own.accepted?.ballot ?? NO_BALLOT }, held);
 
-const SAME = world('the same three', [epoch('a b c', 1, 'b'), epoch('a b c', 1, 'c')]);
+const SAME = config('the same three', [epoch('a b c', 1, 'b'), epoch('a b c', 1, 'c')]);
 const ALL_KEPT = { ...SAME, keepsAll: true };
-const DUEL = world('the same three, two writers before', [epoch('a b c', 0, 'b', 'c'), epoch('a b c')], {
+const DUEL = config('the same three, two writers before', [epoch('a b c', 0, 'b', 'c'), epoch('a b c')], {
   marks: true,
 });
-const RENEWED = world('c has a new store', [epoch('a b c', 1, 'b'), epoch(['a b c2', 'a b c'])]);
-const TWICE = world('the same three, twice', [epoch('a b c'), epoch('a b c', 1, 'c'), epoch('a b c', 0)]);
-const LIVES = world('the same three, a home of two lives after', [epoch('a b c', 0), epoch('a b c', 2)]);
-const ALONE = world('one becomes three', [epoch('a', 2, 'a'), epoch('a b c', 1, 'b')], { marks: true });
-const MOVED = world('the home moves', [epoch('a b c'), epoch('b a c')], { marks: true });
+const RENEWED = config('c has a new store', [epoch('a b c', 1, 'b'), epoch(['a b c2', 'a b c'])]);
+const TWICE = config('the same three, twice', [epoch('a b c'), epoch('a b c', 1, 'c'), epoch('a b c', 0)]);
+const LIVES = config('the same three, a home of two lives after', [epoch('a b c', 0), epoch('a b c', 2)]);
+const ALONE = config('one becomes three', [epoch('a', 2, 'a'), epoch('a b c', 1, 'b')], { marks: true });
+const MOVED = config('the home moves', [epoch('a b c'), epoch('b a c')], { marks: true });
 const MARKED = { ...SAME, marks: true };
-const COMPETING = world('two coordinators', [epoch('a b c'), epoch(['a b c', 'b a c'])], { coordinators: ['a', 'b'] });
+const COMPETING = config('two coordinators', [epoch('a b c'), epoch(['a b c', 'b a c'])], { coordinators: ['a', 'b'] });
 /** Votes on the members stay, and nothing else happens. */
-const ELECTION = world('two coordinators alone', [epoch('a b c', 0), epoch(['a b c', 'b a c'], 0)], {
+const ELECTION = config('two coordinators alone', [epoch('a b c', 0), epoch(['a b c', 'b a c'], 0)], {
   coordinators: ['a', 'b'],
   keepsAll: true,
 });
 
 /** What can be got wrong about epochs. */
-export const CONTROLS: readonly Control<Rules, WorldSpec>[] = [
+export const CONTROLS: readonly Control<Rules, ModelConfig>[] = [
   control('a sealed acceptor that votes', SAME, {
     onSealedRequest: (state, request) =>
       request.type === 'adopt' ? SHIPPED.onSealedRequest(state, request) : SHIPPED.onRequest(state, request),
@@ -57,27 +57,27 @@ export const CONTROLS: readonly Control<Rules, WorldSpec>[] = [
   }),
   control('an empty new store that answers for a lost one', RENEWED, { newStoresKeepSilent: false }),
   control('a carryover of the lowest ballots', SAME, {
-    carriedOver: (held) => {
+    transferred: (held) => {
       const accepted = held.flatMap((one) => one?.accepted ?? []);
       return accepted.sort((a, b) => compareBallots(a.ballot, b.ballot))[0] ?? null;
     },
   }),
   control('a carryover without what one store alone accepted', SAME, {
-    mustCarryOver: (held) => held.filter((one) => one !== undefined).length > 1 && SHIPPED.mustCarryOver(held),
+    mustTransfer: (held) => held.filter((one) => one !== undefined).length > 1 && SHIPPED.mustTransfer(held),
   }),
   control('a carryover without what nobody knows to be decided', SAME, {
-    mustCarryOver: (held) => held.some((one) => one?.decided) && SHIPPED.mustCarryOver(held),
+    mustTransfer: (held) => held.some((one) => one?.decided) && SHIPPED.mustTransfer(held),
   }),
   control('a carryover of some seals, taken for decided before the epoch is chosen', SAME, {
     takesOverOnceChosen: false,
   }),
   control('a carryover for a store that was not among the seals', SAME, { takesOverBySeal: false }),
   control('the seals of the epoch before', TWICE, { countsOwnSeals: false }),
-  control('a carryover that is not saved before the store enters', SAME, { savesCarryover: false }),
+  control('a carryover that is not saved before the store enters', SAME, { savesTransferredState: false }),
   control('a store that enters without adopting anything', SAME, { adoptsFirst: false }),
   control('a store that adopts from one that is not active', SAME, { adoptsFromActive: false }),
   control('a choice that names a seal which its carryover leaves out', SAME, { namesCountedSeals: false }),
-  control('a home that opens before its store is active', MOVED, { opensOnceActive: false }),
+  control('a home that opens before its store is active', MOVED, { fastProposesOnceActive: false }),
   control(
     'what a store accepted before, kept',
     SAME,
@@ -120,7 +120,7 @@ export const CONTROLS: readonly Control<Rules, WorldSpec>[] = [
 ];
 
 /** What can be got wrong so that nobody votes any more. */
-export const STOPPING: readonly Control<Rules, WorldSpec>[] = [
+export const STOPPING: readonly Control<Rules, ModelConfig>[] = [
   ...CHANGES.slice(1, 3).map((where) =>
     control(`${where.title}, without a look at who can enter`, where, { hasContinuing: () => true }),
   ),
@@ -130,7 +130,7 @@ export const STOPPING: readonly Control<Rules, WorldSpec>[] = [
 ];
 
 /** Changes that do no harm, each for the reason that is given. */
-export const HARMLESS: readonly (Control<Rules, WorldSpec> & { readonly why: string })[] = [
+export const HARMLESS: readonly (Control<Rules, ModelConfig> & { readonly why: string })[] = [
   {
     ...control('the incarnation is not raised as a store enters', MARKED, { raisesIncarnation: false }),
     why: 'messages of another epoch do not count',
@@ -148,13 +148,13 @@ export const HARMLESS: readonly (Control<Rules, WorldSpec> & { readonly why: str
   },
   {
     ...control('a carryover of the highest ballots, whatever is known to be decided', MARKED, {
-      carriedOver: (held) => SHIPPED.carriedOver(held.map((one) => one && { ...one, decided: false })),
+      transferred: (held) => SHIPPED.transferred(held.map((one) => one && { ...one, decided: false })),
     }),
     why: 'what was decided is what was accepted at the highest ballot',
   },
   {
     ...control('a lone member that leaves no carryover', ALONE, {
-      mustCarryOver: (held) => held.length > 1 && SHIPPED.mustCarryOver(held),
+      mustTransfer: (held) => held.length > 1 && SHIPPED.mustTransfer(held),
     }),
     why: 'all others adopt what it has accepted, and that was chosen',
   },

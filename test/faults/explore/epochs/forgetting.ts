@@ -1,6 +1,6 @@
 import { sameBallot } from '../../../../src/protocol/ballot.ts';
 import { sameProposal } from '../../../../src/protocol/register.ts';
-import { NAME } from '../world.ts';
+import { NAME } from '../config.ts';
 import type { Said } from './records.ts';
 import { OVER, type Tables, UNPROPOSED } from './tables.ts';
 

@@ -1,18 +1,18 @@
-import { NAME } from '../world.ts';
+import { NAME } from '../config.ts';
+import { type ModelConfig, memberOf, NOWHERE } from './config.ts';
 import { crashed, isAccepted, type StoreRecord } from './records.ts';
 import type { Rules } from './rules.ts';
 import type { Steps } from './steps.ts';
 import type { Tables } from './tables.ts';
-import { memberOf, NOWHERE, type WorldSpec } from './world.ts';
 
 /** What happens once a decision was told: stores learn it, and forget it, and readers begin to ask. */
 export class Hearing {
-  readonly #world: WorldSpec;
+  readonly #config: ModelConfig;
   readonly #tables: Tables;
   readonly #rules: Rules;
 
-  constructor(world: WorldSpec, tables: Tables, rules: Rules) {
-    this.#world = world;
+  constructor(config: ModelConfig, tables: Tables, rules: Rules) {
+    this.#config = config;
     this.#tables = tables;
     this.#rules = rules;
   }
@@ -23,7 +23,7 @@ export class Hearing {
       const record = this.#tables.recordIn(state, at);
       if (record.epoch === NOWHERE || record.isLost) continue;
       this.#learn(state, at, record, steps);
-      if (this.#world.reads) this.#read(state, record, steps);
+      if (this.#config.reads) this.#read(state, record, steps);
     }
   }
 
@@ -34,11 +34,11 @@ export class Hearing {
       steps.step(() => `${storeId} crashes, and forgets the decision`, [at, stores.numberOf(crashed(record))]);
     const decision = this.#tables.toldIn(state);
     if (register.decided || decision === undefined) return;
-    if (this.#world.decides) {
+    if (this.#config.decides) {
       const sent = stores.sent.numberOf({ epoch, by: '', request: { type: 'decide', name: NAME, decision } });
       steps.step(() => `${storeId} is told of the decision`, [at, stores.deliver(state[at] ?? -1, sent)]);
     }
-    if (this.#world.marks && isAccepted(record, decision)) {
+    if (this.#config.marks && isAccepted(record, decision)) {
       const marked = { ...record, register: { ...register, decided: true }, isMarked: true };
       steps.step(() => `${storeId} marks the register as decided`, [at, stores.numberOf(marked)]);
     }
@@ -50,7 +50,7 @@ export class Hearing {
     const reply = this.#tables.stores.answer(record, { type: 'query', name: NAME });
     if (reply?.type !== 'held' || reply.accepted !== null) return;
     const read = this.#tables.readIn(state);
-    for (let epoch = 0; epoch < this.#world.epochs.length; epoch += 1) {
+    for (let epoch = 0; epoch < this.#config.epochs.length; epoch += 1) {
       const replicas = this.#tables.chosenIn(state, epoch)?.replicas;
       if (replicas === undefined || (read !== undefined && read.epoch !== epoch)) continue;
       if (!isOfEpoch(record.epoch, { epoch }) || !isOfEpoch(epoch, record)) continue;

@@ -1,24 +1,24 @@
 import { majority } from '../../../../src/protocol/quorum.ts';
+import { type ModelConfig, NOWHERE } from './config.ts';
 import type { StoreRecord } from './records.ts';
 import type { Rules } from './rules.ts';
 import type { Steps } from './steps.ts';
 import type { Tables } from './tables.ts';
-import { NOWHERE, type WorldSpec } from './world.ts';
 
 /** Stores that are gone for good: their disks are lost, or the members go on without them. */
 export class Losing {
-  readonly #world: WorldSpec;
+  readonly #config: ModelConfig;
   readonly #tables: Tables;
   readonly #rules: Rules;
 
-  constructor(world: WorldSpec, tables: Tables, rules: Rules) {
-    this.#world = world;
+  constructor(config: ModelConfig, tables: Tables, rules: Rules) {
+    this.#config = config;
     this.#tables = tables;
     this.#rules = rules;
   }
 
   expand(state: Int32Array, steps: Steps): void {
-    if (!this.#world.losesDisks) return;
+    if (!this.#config.losesDisks) return;
     for (const at of this.#tables.names.keys()) {
       const record = this.#tables.recordIn(state, at);
       if (record.isLost || record.hasLeft) continue;
@@ -29,7 +29,7 @@ export class Losing {
 
   /** A store stops that a later epoch does not name, once it hears of members that vote there. */
   #leave(state: Int32Array, at: number, record: StoreRecord, steps: Steps): void {
-    for (let epoch = record.epoch + 1; epoch < this.#world.epochs.length && record.epoch !== NOWHERE; epoch += 1) {
+    for (let epoch = record.epoch + 1; epoch < this.#config.epochs.length && record.epoch !== NOWHERE; epoch += 1) {
       const later = this.#tables.chosenIn(state, epoch);
       if (later === undefined || later.replicas.some(({ storeId }) => storeId === record.storeId)) continue;
       const voters = later.replicas.filter(({ storeId }) => this.#tables.storeIn(state, storeId).epoch >= epoch).length;
@@ -41,7 +41,7 @@ export class Losing {
 
   /** A disk is lost for good, while the others keep theirs: a majority of each epoch that somebody may still need. */
   #lose(state: Int32Array, at: number, record: StoreRecord, steps: Steps): void {
-    for (let epoch = this.#world.epochs.length - 1; epoch >= 0; epoch -= 1) {
+    for (let epoch = this.#config.epochs.length - 1; epoch >= 0; epoch -= 1) {
       const replicas = this.#tables.chosenIn(state, epoch)?.replicas ?? [];
       const kept = replicas.map(({ storeId }) => this.#tables.storeIn(state, storeId));
       const others = kept.filter(({ storeId, isLost }) => !isLost && storeId !== record.storeId);

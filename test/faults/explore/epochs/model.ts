@@ -1,21 +1,21 @@
 import type { Searched, Visitor } from '../breadth-first.ts';
 import { Changing } from './changing.ts';
+import { Checker } from './checker.ts';
+import type { ModelConfig } from './config.ts';
 import { Forgetting } from './forgetting.ts';
 import { Hearing } from './hearing.ts';
-import { Judge } from './judge.ts';
 import { Losing } from './losing.ts';
 import { type Rules, SHIPPED } from './rules.ts';
 import type { Steps, Tell } from './steps.ts';
 import { Tables } from './tables.ts';
 import { Voting } from './voting.ts';
 import { Words } from './words.ts';
-import type { WorldSpec } from './world.ts';
 
-/** A world of several epochs, as numbers: see `Tables`. */
+/** A model configuration of several epochs, as numbers: see `Tables`. */
 export class Model implements Searched<Tell>, Steps {
   readonly tables: Tables;
-  readonly #world: WorldSpec;
-  readonly #judge: Judge;
+  readonly #config: ModelConfig;
+  readonly #checker: Checker;
   readonly #forgetting: Forgetting;
   readonly #parts: readonly { expand(state: Int32Array, steps: Steps): void }[];
   readonly #next: Int32Array;
@@ -23,18 +23,18 @@ export class Model implements Searched<Tell>, Steps {
   #visitor: Visitor<Tell> = { next: () => undefined, broken: () => undefined };
   #events = 0;
 
-  constructor(world: WorldSpec, rules: Rules = SHIPPED) {
-    this.#world = world;
-    this.tables = new Tables(world, rules);
-    this.#judge = new Judge(this.tables, rules);
+  constructor(config: ModelConfig, rules: Rules = SHIPPED) {
+    this.#config = config;
+    this.tables = new Tables(config, rules);
+    this.#checker = new Checker(this.tables, rules);
     this.#forgetting = new Forgetting(this.tables);
     const words = new Words(this.tables);
-    const changing = new Changing(world, this.tables, rules, words);
+    const changing = new Changing(config, this.tables, rules, words);
     this.#parts = [
       new Voting(this.tables, rules, changing, words),
       changing,
-      new Losing(world, this.tables, rules),
-      new Hearing(world, this.tables, rules),
+      new Losing(config, this.tables, rules),
+      new Hearing(config, this.tables, rules),
     ];
     this.#state = this.initial();
     this.#next = this.initial();
@@ -45,7 +45,7 @@ export class Model implements Searched<Tell>, Steps {
   }
 
   initial(): Int32Array {
-    return this.tables.initial(this.#world);
+    return this.tables.initial(this.#config);
   }
 
   /** Stores are told apart by their names, so there is nothing to put in order. */
@@ -68,12 +68,12 @@ export class Model implements Searched<Tell>, Steps {
     this.#next.set(this.#state);
     for (const [place, number] of changes) this.#next[place] = number;
     try {
-      for (const [place] of changes) if (place < this.tables.atPlans) this.#judge.conclude(this.#next, place);
+      for (const [place] of changes) if (place < this.tables.atPlans) this.#checker.conclude(this.#next, place);
     } catch (cause) {
       this.broken(cause instanceof Error ? cause.message : String(cause), tell);
       return;
     }
-    if (!this.#world.keepsAll) this.#forgetting.forget(this.#next);
+    if (!this.#config.keepsAll) this.#forgetting.forget(this.#next);
     this.#visitor.next(this.#next, tell);
   }
 

@@ -1,8 +1,8 @@
 import { majority } from '../../../../src/protocol/quorum.ts';
+import type { ModelConfig } from './config.ts';
 import { Model } from './model.ts';
 import type { Rules } from './rules.ts';
 import type { Tell } from './steps.ts';
-import type { WorldSpec } from './world.ts';
 
 /** What came of a search for states from which there is no way on. */
 export interface Progress {
@@ -20,11 +20,11 @@ interface Reached {
 }
 
 /** Looks from every state whether a majority of the last epoch may still come to vote there. */
-export function progressOf(world: WorldSpec, rules: Rules): Progress {
-  const model = new Model(world, rules);
+export function progressOf(config: ModelConfig, rules: Rules): Progress {
+  const model = new Model(config, rules);
   const reached = everyState(model);
   const good = new Set<number>();
-  for (const [at, { state }] of reached.entries()) if (isServing(model, state, world.epochs.length - 1)) good.add(at);
+  for (const [at, { state }] of reached.entries()) if (isServing(model, state, config.epochs.length - 1)) good.add(at);
   for (const at of good) for (const before of reached[at]?.from ?? []) good.add(before);
   const stuck = reached.flatMap((_, at) => (good.has(at) ? [] : [at]));
   const story: string[] = [];

@@ -1,8 +1,8 @@
 import type { Held } from '../../../../src/protocol/epochs.ts';
 import type { Reply, Request } from '../../../../src/protocol/messages.ts';
 import { type Accepted, type RegisterState, sameProposal } from '../../../../src/protocol/register.ts';
+import { isUntouched } from '../config.ts';
 import { keyOfAccepted, keyOfProposal, keyOfReply } from '../keys.ts';
-import { isUntouched } from '../world.ts';
 
 /** Something that a store told others, on the network for good. */
 export interface Said {
@@ -24,7 +24,7 @@ export interface StoreRecord {
   readonly epoch: number;
   readonly isSealed: boolean;
   readonly incarnation: number;
-  /** The register of the world. */
+  /** The register of the model configuration. */
   readonly register: RegisterState;
   /** Whether it knows the decision by a mark alone, which a crash takes. */
   readonly isMarked: boolean;

@@ -2,8 +2,8 @@ import { type Rules as ProtocolRules, RULES } from '../../../../src/protocol/rul
 
 /** What drives the rules of epochs: the order in which a member does things, and what its disk keeps. */
 export interface Ground {
-  /** Whether a store by whose seal an epoch was chosen saves the carryover before it enters. */
-  readonly savesCarryover: boolean;
+  /** Whether a store by whose seal an epoch was chosen saves the transferred state before it enters. */
+  readonly savesTransferredState: boolean;
   /** Whether any other store adopts the registers before it enters. */
   readonly adoptsFirst: boolean;
   /** Whether a store seals itself before it adopts anything. */
@@ -12,9 +12,9 @@ export interface Ground {
   readonly sealsOnDisk: boolean;
   /** Whether a sealed store stays so. */
   readonly staysSealed: boolean;
-  /** Whether the carryover is that of the choice, and not of any seals. */
+  /** Whether the transferred state is that of the choice, and not of any seals. */
   readonly takesOverOnceChosen: boolean;
-  /** Whether only a store by whose seal an epoch was chosen enters with the carryover alone. */
+  /** Whether only a store by whose seal an epoch was chosen enters with the transferred state alone. */
   readonly takesOverBySeal: boolean;
   /** Whether a store that adopts keeps its votes on who the next members are. */
   readonly keepsElection: boolean;
@@ -24,10 +24,10 @@ export interface Ground {
   readonly adoptsFromActive: boolean;
   /** Whether a new store under the name of a lost one keeps silent when that one is asked to seal. */
   readonly newStoresKeepSilent: boolean;
-  /** Whether a choice names only the seals that its carryover was collected from, and not every sealed store. */
+  /** Whether a choice names only the seals that its transferred state was collected from, and not every sealed store. */
   readonly namesCountedSeals: boolean;
   /** Whether a home waits until its store is in the epoch. */
-  readonly opensOnceActive: boolean;
+  readonly fastProposesOnceActive: boolean;
   /** Whether an incarnation rises as a store enters an epoch. */
   readonly raisesIncarnation: boolean;
 }
@@ -37,7 +37,7 @@ export type Rules = ProtocolRules & Ground;
 
 export const SHIPPED: Rules = Object.freeze({
   ...RULES,
-  savesCarryover: true,
+  savesTransferredState: true,
   adoptsFirst: true,
   sealsToAdopt: true,
   sealsOnDisk: true,
@@ -49,6 +49,6 @@ export const SHIPPED: Rules = Object.freeze({
   adoptsFromActive: true,
   newStoresKeepSilent: true,
   namesCountedSeals: true,
-  opensOnceActive: true,
+  fastProposesOnceActive: true,
   raisesIncarnation: true,
 });

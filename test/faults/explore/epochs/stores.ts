@@ -2,13 +2,13 @@ import { nextIncarnation } from '../../../../src/protocol/ballot.ts';
 import type { Adopt } from '../../../../src/protocol/epochs.ts';
 import type { Reply, Request } from '../../../../src/protocol/messages.ts';
 import { type RegisterState, registerOfEpoch, UNTOUCHED } from '../../../../src/protocol/register.ts';
+import { NAME } from '../config.ts';
 import { Interner } from '../interner.ts';
 import { keyOfRequest } from '../keys.ts';
 import { Memo } from '../memo.ts';
-import { NAME } from '../world.ts';
+import { firstIncarnation, type ModelConfig, NOWHERE, storesOf } from './config.ts';
 import { keyOfStore, type Sent, type StoreRecord, withSaid } from './records.ts';
 import type { Rules } from './rules.ts';
-import { firstIncarnation, NOWHERE, storesOf, type WorldSpec } from './world.ts';
 
 /** Everything that a store can do by itself or when it is asked, on numbered records. */
 export class Stores {
@@ -21,11 +21,11 @@ export class Stores {
     this.#rules = rules;
   }
 
-  initial(world: WorldSpec): readonly number[] {
-    const [first] = world.epochs;
-    return storesOf(world).map((storeId) => {
+  initial(config: ModelConfig): readonly number[] {
+    const [first] = config.epochs;
+    return storesOf(config).map((storeId) => {
       const epoch = first?.wanted.flat().includes(storeId) ? 0 : NOWHERE;
-      const incarnation = firstIncarnation(world, storeId);
+      const incarnation = firstIncarnation(config, storeId);
       const empty = { register: UNTOUCHED, election: UNTOUCHED, adoptedFor: NOWHERE, said: [] };
       const flags = { isSealed: false, isMarked: false, isLost: false, hasLeft: false };
       return this.records.numberOf({ storeId, epoch, incarnation, ...empty, ...flags });
@@ -90,7 +90,7 @@ export class Stores {
   #verdict(record: StoreRecord, request: Request | Adopt) {
     const state = request.name === NAME ? record.register : record.election;
     const { onRequest, onSealedRequest } = this.#rules;
-    // Members send no request to adopt; a store that does so without a seal is a planted mistake.
+    // Members send no request to adopt; a store that does so without a seal is a seeded bug.
     if (record.isSealed || request.type === 'adopt') return onSealedRequest(state, request);
     return onRequest(state, request);
   }

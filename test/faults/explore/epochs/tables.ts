@@ -3,16 +3,16 @@ import type { Inquiry } from '../../../../src/protocol/reader.ts';
 import type { Accepted } from '../../../../src/protocol/register.ts';
 import { Interner } from '../interner.ts';
 import { keyOfProposal } from '../keys.ts';
+import { type ModelConfig, NOWHERE, replicasOf, storesOf } from './config.ts';
 import { type Plan, plansOf } from './plans.ts';
 import type { StoreRecord } from './records.ts';
 import type { Rules } from './rules.ts';
 import { Stores } from './stores.ts';
-import { NOWHERE, replicasOf, storesOf, type WorldSpec } from './world.ts';
 
-/** The choice of an epoch, with the carryover itself in place of the registers that hold it. */
+/** The choice of an epoch, with the transferred state itself in place of the registers that hold it. */
 export interface Chosen extends Epoch {
   readonly seals: readonly string[];
-  readonly carryover: Accepted | null;
+  readonly transferredState: Accepted | null;
 }
 
 /** A read that nobody has told of anything yet. */
@@ -46,22 +46,22 @@ export class Tables {
   readonly atRead: number;
   readonly width: number;
 
-  constructor(world: WorldSpec, rules: Rules) {
+  constructor(config: ModelConfig, rules: Rules) {
     this.stores = new Stores(rules);
-    this.names = storesOf(world);
-    this.plans = plansOf(world, rules);
+    this.names = storesOf(config);
+    this.plans = plansOf(config, rules);
     this.atPlans = this.names.length;
     this.atChoices = this.atPlans + this.plans.length;
-    this.atTold = this.atChoices + world.epochs.length;
+    this.atTold = this.atChoices + config.epochs.length;
     this.atRead = this.atTold + 1;
     this.width = this.atRead + 1;
   }
 
-  initial(world: WorldSpec): Int32Array {
+  initial(config: ModelConfig): Int32Array {
     const state = new Int32Array(this.width);
-    const replicas = replicasOf(world.epochs[0]?.wanted[0] ?? []);
-    state.set(this.stores.initial(world));
-    state[this.atChoices] = 1 + this.choices.numberOf({ number: 0, replicas, seals: [], carryover: null });
+    const replicas = replicasOf(config.epochs[0]?.wanted[0] ?? []);
+    state.set(this.stores.initial(config));
+    state[this.atChoices] = 1 + this.choices.numberOf({ number: 0, replicas, seals: [], transferredState: null });
     return state;
   }
 
@@ -102,7 +102,7 @@ export class Tables {
   }
 }
 
-function keyOfChosen({ number, replicas, seals, carryover }: Chosen): string {
+function keyOfChosen({ number, replicas, seals, transferredState }: Chosen): string {
   const members = replicas.map(({ storeId }) => storeId).join(' ');
-  return `${number}: ${members}; ${seals.join(' ')}; ${carryover === null ? '' : keyOfProposal(carryover.proposal)}`;
+  return `${number}: ${members}; ${seals.join(' ')}; ${transferredState === null ? '' : keyOfProposal(transferredState.proposal)}`;
 }

@@ -1,17 +1,17 @@
-import type { Accept, Opening } from '../../../../src/protocol/messages.ts';
+import type { Accept, FastAccept } from '../../../../src/protocol/messages.ts';
 import type { Proposal } from '../../../../src/protocol/register.ts';
+import { NAME } from '../config.ts';
 import { everythingHeard } from '../hearing.ts';
 import { keyOfAccepted, keyOfReply } from '../keys.ts';
 import { listeningRound } from '../listening.ts';
-import { NAME } from '../world.ts';
 import type { Changing } from './changing.ts';
+import { memberOf } from './config.ts';
 import type { Plan } from './plans.ts';
 import { crashed, type StoreRecord, savedBy } from './records.ts';
 import type { Rules } from './rules.ts';
 import type { Steps } from './steps.ts';
 import { type Tables, UNPROPOSED } from './tables.ts';
 import type { Words } from './words.ts';
-import { memberOf } from './world.ts';
 
 /** Paxos within the epochs: members propose, and stores are given their requests. */
 export class Voting {
@@ -29,7 +29,7 @@ export class Voting {
     this.#changing = changing;
     this.#words = words;
     this.#prepares = tables.plans.map((plan) => {
-      if (plan.type === 'opening') return -1;
+      if (plan.type === 'fastAccept') return -1;
       const { epoch, by, name, ballot } = plan;
       return tables.stores.sent.numberOf({ epoch, by, request: { type: 'prepare', name, ballot } });
     });
@@ -40,7 +40,7 @@ export class Voting {
       const proposed = state[this.#tables.atPlans + at] ?? -1;
       if (proposed > UNPROPOSED) this.#give(state, proposed - 1, steps);
       if (proposed !== UNPROPOSED) continue;
-      if (plan.type === 'opening') this.#open(state, at, plan, steps);
+      if (plan.type === 'fastAccept') this.#open(state, at, plan, steps);
       else if (this.#tables.storeIn(state, plan.by).epoch >= plan.epoch) {
         this.#give(state, this.#prepares[at] ?? -1, steps);
         this.#propose(state, at, plan, steps);
@@ -53,7 +53,7 @@ export class Voting {
     const { by, request } = this.#tables.stores.sent.get(sent);
     for (const [at, storeId] of this.#tables.names.entries()) {
       if (request.type === 'accept' && request.ballot.round === 0) {
-        if (!this.#takesOpening(state, this.#tables.recordIn(state, at), by, request)) continue;
+        if (!this.#takesFastAccept(state, this.#tables.recordIn(state, at), by, request)) continue;
       }
       const tell = () => `${storeId} is given ${this.#words.sent(sent)}`;
       try {
@@ -64,14 +64,14 @@ export class Voting {
     }
   }
 
-  /** The home's own store takes openings of its present incarnation only: they are handed over in memory. */
-  #takesOpening(state: Int32Array, record: StoreRecord, by: string, { ballot }: Accept): boolean {
+  /** The home's own store takes fast accepts of its present incarnation only: they are handed over in memory. */
+  #takesFastAccept(state: Int32Array, record: StoreRecord, by: string, { ballot }: Accept): boolean {
     if (record.storeId === by && record.incarnation !== ballot.incarnation) return false;
     const home = this.#tables.chosenIn(state, record.epoch)?.replicas[0]?.member;
     return this.#rules.isFromHome({ ballot }, { member: memberOf(by), incarnation: ballot.incarnation }, home);
   }
 
-  #open(state: Int32Array, at: number, plan: Extract<Plan, { type: 'opening' }>, steps: Steps): void {
+  #open(state: Int32Array, at: number, plan: Extract<Plan, { type: 'fastAccept' }>, steps: Steps): void {
     const { atPlans, stores } = this.#tables;
     const { epoch, isFirst, own } = plan;
     const replicas = this.#tables.chosenIn(state, epoch)?.replicas ?? [];
@@ -80,14 +80,14 @@ export class Voting {
     const place = this.#tables.placeOf(home.storeId);
     const before = this.#tables.recordIn(state, place);
     if (before.isLost) return;
-    if (this.#rules.opensOnceActive && (before.epoch !== epoch || before.isSealed)) return;
-    // It opens the register once in an incarnation, so it has crashed since it last did.
+    if (this.#rules.fastProposesOnceActive && (before.epoch !== epoch || before.isSealed)) return;
+    // It fast-proposes the register once in an incarnation, so it has crashed since it last did.
     const record = isFirst ? before : crashed({ ...before, incarnation: before.incarnation + 1 });
     const members = replicas.map(({ member }) => member);
-    if (!this.#rules.isHome(home.member, members) || !this.#rules.mayOpen(savedBy(record), false)) return;
-    const ballot = this.#rules.openingBallot(home.member, record.incarnation);
-    const opening: Opening = { ballot, number: 1, writes: [{ name: NAME, proposal: own }], chosen: [] };
-    for (const request of this.#rules.acceptsOf(opening)) {
+    if (!this.#rules.isHome(home.member, members) || !this.#rules.mayFastPropose(savedBy(record), false)) return;
+    const ballot = this.#rules.fastAcceptBallot(home.member, record.incarnation);
+    const fastAccept: FastAccept = { ballot, number: 1, writes: [{ name: NAME, proposal: own }], chosen: [] };
+    for (const request of this.#rules.acceptsOf(fastAccept)) {
       const sent = stores.sent.numberOf({ epoch, by: home.storeId, request });
       const tell = () => `${home.storeId} ${isFirst ? '' : 'crashes, comes back and '}sends ${this.#words.sent(sent)}`;
       steps.step(tell, [atPlans + at, 1 + sent], [place, stores.records.numberOf(record)]);

@@ -1,5 +1,5 @@
 import { formatBallot } from '../../../../src/protocol/ballot.ts';
-import { NAME } from '../world.ts';
+import { NAME } from '../config.ts';
 import type { Tables } from './tables.ts';
 
 /** Requests and choices, in words. */
@@ -20,9 +20,9 @@ export class Words {
   }
 
   choice(choice: number): string {
-    const { number, replicas, seals, carryover } = this.#tables.choices.get(choice);
+    const { number, replicas, seals, transferredState } = this.#tables.choices.get(choice);
     const members = replicas.map(({ storeId }) => storeId).join(' ');
-    const taken = carryover === null ? 'nothing' : `"${carryover.proposal.opId}"`;
+    const taken = transferredState === null ? 'nothing' : `"${transferredState.proposal.opId}"`;
     return `epoch ${number} of ${members}, by the seals of ${seals.join(' ')}, takes over ${taken}`;
   }
 }

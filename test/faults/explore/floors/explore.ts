@@ -1,24 +1,24 @@
 import type { Limits } from '../breadth-first.ts';
-import { controlRow, controlsHeader, numbered, worldRow, worldsHeader } from '../print.ts';
+import { configRow, configsHeader, controlRow, controlsHeader, numbered } from '../print.ts';
+import { CONTROLS, WHOLE_CONFIGS } from './configs.ts';
 import { search } from './search.ts';
-import { CONTROLS, WHOLE_WORLDS } from './worlds.ts';
 
-/** Searches the worlds with floors. @returns whether all were searched whole, and each planted mistake was caught. */
+/** Searches the model configurations with floors. @returns whether all were searched whole, and each seeded bug was caught. */
 export function exploreFloors(limits: Limits, traces: boolean): boolean {
-  console.log(`\nWith floors, retirement or a passed write\n\n${worldsHeader()}\n`);
-  const worlds = WHOLE_WORLDS.map((world) => {
-    const report = search(world, limits);
-    console.log([worldRow(world.title, report), ...numbered(report.story)].join('\n'));
+  console.log(`\nWith floors, retirement or a passed write\n\n${configsHeader()}\n`);
+  const configs = WHOLE_CONFIGS.map((config) => {
+    const report = search(config, limits);
+    console.log([configRow(config.title, report), ...numbered(report.story)].join('\n'));
     return report.complete;
   });
   console.log(
     `\nChanges to the rules of floors, retirement and passed writes: each must be caught\n\n${controlsHeader()}\n`,
   );
-  const controls = CONTROLS.map(({ title, world, rules }) => {
-    const report = search(world, limits, rules);
+  const controls = CONTROLS.map(({ title, config, rules }) => {
+    const report = search(config, limits, rules);
     console.log(controlRow(title, report, report.story.length));
     if (traces) console.log(`${numbered(report.story).join('\n')}\n`);
     return report.violation !== undefined;
   });
-  return [...worlds, ...controls].every(Boolean);
+  return [...configs, ...controls].every(Boolean);
 }

@@ -1,32 +1,34 @@
 import type { Learned } from '../../../../src/protocol/learner.ts';
-import type { Opening } from '../../../../src/protocol/messages.ts';
-import { type Answer, MEMBERS, REGISTER, type Rules, type State, type Vote, type WorldSpec } from './world.ts';
+import type { FastAccept } from '../../../../src/protocol/messages.ts';
+import { type Answer, MEMBERS, type ModelConfig, REGISTER, type Rules, type State, type Vote } from './config.ts';
 
-/** A ballot has one opening here, since there is one register. */
-function openingOf({ ballot, proposal }: Vote): Opening {
+/** A ballot has one fast accept here, since there is one register. */
+function fastAcceptOf({ ballot, proposal }: Vote): FastAccept {
   return { ballot, number: 1, writes: [{ name: REGISTER, proposal }], chosen: [] };
 }
 
-/** Returns whether an acceptor waits for a timer before it saves an opening. The third member formed the last quorum. */
-export function lingers({ forwarder = '' }: WorldSpec, rules: Rules, member: string, { ballot }: Vote): boolean {
+/** Returns whether an acceptor waits for a timer before it saves a fast accept. The third member formed the last quorum. */
+export function lingers({ forwarder = '' }: ModelConfig, rules: Rules, member: string, { ballot }: Vote): boolean {
   const third = MEMBERS.filter((one) => one !== forwarder && one !== ballot.member);
   const awaited = rules.awaitedFor(third, [forwarder]);
   return awaited.length > 0 && !awaited.includes(member);
 }
 
 /**
- * Lists what the shipped learner can conclude in a state: it holds any opening of its epoch, and hears any answers to any
- * openings. Unless the world has no clock, it hears all members, as in a cluster of five.
+ * Lists what the shipped learner can conclude in a state: it holds any fast accept of its epoch, and hears any answers to any
+ * fast accepts. Unless the model configuration has no clock, it hears all members, as in a cluster of five.
  */
-export function* conclusions(spec: WorldSpec, rules: Rules, { stores, openers }: State): Generator<Learned> {
+export function* conclusions(spec: ModelConfig, rules: Rules, { stores, fastProposers }: State): Generator<Learned> {
   const epoch = stores[MEMBERS.indexOf(spec.forwarder as 'a')]?.epoch;
   const answers = MEMBERS.flatMap((member, at) =>
     (stores[at]?.answers ?? [])
-      .filter(({ opening }) => opening.epoch === epoch)
-      .filter(({ opening }) => member === spec.forwarder || rules.sharesVote(member, opening, spec.hasNoClock ? 3 : 5))
+      .filter(({ fastAccept }) => fastAccept.epoch === epoch)
+      .filter(
+        ({ fastAccept }) => member === spec.forwarder || rules.sharesVote(member, fastAccept, spec.hasNoClock ? 3 : 5),
+      )
       .map((answer) => ({ ...answer, member })),
   );
-  for (const held of openers.flatMap(({ openings }) => openings).filter((one) => one.epoch === epoch)) {
+  for (const held of fastProposers.flatMap(({ fastAccepts }) => fastAccepts).filter((one) => one.epoch === epoch)) {
     for (const heard of sequencesOf(answers)) yield* conclude(rules, spec.forwarder, held, heard);
   }
 }
@@ -42,11 +44,11 @@ function* sequencesOf(answers: readonly Heard[], before: readonly Heard[] = []):
 
 function* conclude(rules: Rules, self: string | undefined, held: Vote, heard: readonly Heard[]): Generator<Learned> {
   const learner = rules.newLearner();
-  learner.onOpening(openingOf(held));
-  for (const { member, opening, reply } of heard) {
-    const opened = rules.openedOf(openingOf(opening), [reply]);
-    if (member === self) learner.onSaved(openingOf(opening), [reply]);
-    const learned = opened && learner.onVote(opening, member, opened, MEMBERS.length);
+  learner.onFastAccept(fastAcceptOf(held));
+  for (const { member, fastAccept, reply } of heard) {
+    const fastAccepted = rules.fastAcceptedOf(fastAcceptOf(fastAccept), [reply]);
+    if (member === self) learner.onSaved(fastAcceptOf(fastAccept), [reply]);
+    const learned = fastAccepted && learner.onVote(fastAccept, member, fastAccepted, MEMBERS.length);
     if (learned?.decides.length) yield learned;
   }
 }

@@ -3,14 +3,14 @@ import { isFloor } from '../../../../src/protocol/floor.ts';
 import type { Reply, Request } from '../../../../src/protocol/messages.ts';
 import type { Round } from '../../../../src/protocol/proposer.ts';
 import { floorRegisterOf, type Proposal, UNTOUCHED } from '../../../../src/protocol/register.ts';
-import { chosenIn, violationIn } from './judge.ts';
-import { conclusions, lingers } from './learning.ts';
+import { chosenIn, violationIn } from './checker.ts';
 import {
   type Answer,
+  type FastProposer,
   HOMES,
   MEMBERS,
+  type ModelConfig,
   REGISTER as name,
-  type Opener,
   type Others,
   PASSED,
   type Rules,
@@ -18,8 +18,8 @@ import {
   type State,
   type Store,
   type Vote,
-  type WorldSpec,
-} from './world.ts';
+} from './config.ts';
+import { conclusions, lingers } from './learning.ts';
 
 /** A next state, and how to tell the way there. */
 export type Step = readonly [next: State, tell: () => string];
@@ -32,7 +32,7 @@ const MAJORITIES = [
 
 const RETIRED = { entries: 1, state: UNTOUCHED } as const;
 
-export function initialState({ budgets }: WorldSpec, rules: Rules): State {
+export function initialState({ budgets }: ModelConfig, rules: Rules): State {
   const store = {
     epoch: 0,
     isSealed: false,
@@ -44,23 +44,27 @@ export function initialState({ budgets }: WorldSpec, rules: Rules): State {
     votes: [],
     answers: [],
   };
-  const openers = MEMBERS.map((member) => ({
+  const fastProposers = MEMBERS.map((member) => ({
     left: { floors: 0, writes: 0, restarts: 0, ...budgets[member] },
     incarnation: 1,
-    ballot: member === HOMES[0] ? rules.openingBallot(member, 1) : null,
-    ...{ read: [], unsaved: null, raises: [], openings: [] },
+    ballot: member === HOMES[0] ? rules.fastAcceptBallot(member, 1) : null,
+    ...{ read: [], unsaved: null, raises: [], fastAccepts: [] },
   }));
-  return { stores: MEMBERS.map(() => store), openers, others: { told: null, rival: null, read: null, choice: null } };
+  return {
+    stores: MEMBERS.map(() => store),
+    fastProposers,
+    others: { told: null, rival: null, read: null, choice: null },
+  };
 }
 
 /** Lists everything that can happen next. */
 export class Steps {
   readonly all: Step[] = [];
-  readonly #spec: WorldSpec;
+  readonly #spec: ModelConfig;
   readonly #rules: Rules;
   readonly #state: State;
 
-  constructor(spec: WorldSpec, rules: Rules, state: State) {
+  constructor(spec: ModelConfig, rules: Rules, state: State) {
     this.#spec = spec;
     this.#rules = rules;
     this.#state = state;
@@ -85,20 +89,22 @@ export class Steps {
     return this.#state.stores[at] as Store;
   }
 
-  #opener(at: number): Opener {
-    return this.#state.openers[at] as Opener;
+  #fastProposer(at: number): FastProposer {
+    return this.#state.fastProposers[at] as FastProposer;
   }
 
   /** Adds a step that changes the parts of one member, and those that belong to none. */
   #add(
     at: number,
-    changed: { store?: Partial<Store>; opener?: Partial<Opener>; others?: Partial<Others> },
+    changed: { store?: Partial<Store>; fastProposer?: Partial<FastProposer>; others?: Partial<Others> },
     tell: () => string,
   ): void {
-    const { stores, openers, others } = this.#state;
+    const { stores, fastProposers, others } = this.#state;
     const next = {
       stores: changed.store ? stores.with(at, { ...this.#store(at), ...changed.store }) : stores,
-      openers: changed.opener ? openers.with(at, { ...this.#opener(at), ...changed.opener }) : openers,
+      fastProposers: changed.fastProposer
+        ? fastProposers.with(at, { ...this.#fastProposer(at), ...changed.fastProposer })
+        : fastProposers,
       others: changed.others ? { ...others, ...changed.others } : others,
     };
     this.all.push([next, () => `${MEMBERS[at]} ${tell()}`]);
@@ -106,14 +112,14 @@ export class Steps {
 
   /** Picks a ballot above the floor of any one member. */
   #raise(at: number): void {
-    const { left, incarnation, ballot: last, raises } = this.#opener(at);
+    const { left, incarnation, ballot: last, raises } = this.#fastProposer(at);
     if (left.floors === 0) return;
     for (const { floor } of this.#state.stores) {
       const seen = higherBallot(floor.promised, last ?? NO_BALLOT);
       const ballot = this.#rules.newBallotSource(MEMBERS[at] as string, incarnation).nextFloor(seen);
       const sent = [...raises, { epoch: this.#store(at).epoch, ballot }];
-      const opener = { left: { ...left, floors: left.floors - 1 }, ballot, read: [], raises: sent };
-      this.#add(at, { opener }, () => `asks all to raise the floor to ${formatBallot(ballot)}`);
+      const fastProposer = { left: { ...left, floors: left.floors - 1 }, ballot, read: [], raises: sent };
+      this.#add(at, { fastProposer }, () => `asks all to raise the floor to ${formatBallot(ballot)}`);
     }
   }
 
@@ -124,14 +130,14 @@ export class Steps {
   }
 
   #readJournals(at: number): void {
-    const { ballot, read } = this.#opener(at);
+    const { ballot, read } = this.#fastProposer(at);
     if (ballot === null || !isFloor(ballot)) return;
     for (const [from, peer] of MEMBERS.entries()) {
       if (read.includes(peer) || this.#store(from).epoch !== this.#store(at).epoch) continue;
       if (this.#rules.readsAfterPromise && !this.#hasPromised(from, ballot)) continue;
       const changed = {
         store: this.#afterCopying(at, this.#store(from).entries, this.#stateAfterReading(at, from, ballot)),
-        opener: { read: [...read, peer].sort() },
+        fastProposer: { read: [...read, peer].sort() },
       };
       this.#add(at, changed, () => `reads the journal of ${peer}`);
     }
@@ -157,19 +163,23 @@ export class Steps {
 
   #open(at: number): void {
     const rules = this.#rules;
-    const { left, ballot, read, unsaved, openings } = this.#opener(at);
+    const { left, ballot, read, unsaved, fastAccepts } = this.#fastProposer(at);
     const { epoch, entries, state, floor } = this.#store(at);
     if (rules.isClosed(rulesAfter(entries), name)) return;
     if (left.writes === 0 || ballot === null || rules.isOutbid(ballot, floor.promised)) return;
     const counted = read.filter(
       (peer) => rules.readsAfterPromise || this.#hasPromised(MEMBERS.indexOf(peer as 'a'), ballot),
     );
-    if (isFloor(ballot) && counted.length < rules.journalsToOpen(MEMBERS.length)) return;
-    if (!rules.mayOpen(state === UNTOUCHED ? undefined : state, unsaved !== null)) return;
-    for (const value of [`${MEMBERS[at]}${openings.length + 1}`, ...(this.#spec.forwarder ? [PASSED] : [])]) {
+    if (isFloor(ballot) && counted.length < rules.journalsForFastPath(MEMBERS.length)) return;
+    if (!rules.mayFastPropose(state === UNTOUCHED ? undefined : state, unsaved !== null)) return;
+    for (const value of [`${MEMBERS[at]}${fastAccepts.length + 1}`, ...(this.#spec.forwarder ? [PASSED] : [])]) {
       const vote = { epoch, ballot, proposal: proposalOf(value) };
-      const opener = { left: { ...left, writes: left.writes - 1 }, unsaved: vote, openings: [...openings, vote] };
-      this.#add(at, { opener }, () => `opens ${describe(vote)}`);
+      const fastProposer = {
+        left: { ...left, writes: left.writes - 1 },
+        unsaved: vote,
+        fastAccepts: [...fastAccepts, vote],
+      };
+      this.#add(at, { fastProposer }, () => `opens ${describe(vote)}`);
     }
   }
 
@@ -193,33 +203,33 @@ export class Steps {
   }
 
   #restart(at: number): void {
-    const { left } = this.#opener(at);
+    const { left } = this.#fastProposer(at);
     if (left.restarts === 0) return;
-    const opener = {
+    const fastProposer = {
       ...this.#nextIncarnation(at, this.#store(at).epoch),
       left: { ...left, restarts: left.restarts - 1 },
     };
-    this.#add(at, { opener, store: this.#rules.savesFloor ? {} : { floor: UNTOUCHED } }, () => 'restarts');
+    this.#add(at, { fastProposer, store: this.#rules.savesFloor ? {} : { floor: UNTOUCHED } }, () => 'restarts');
   }
 
-  #nextIncarnation(at: number, epoch: number): Partial<Opener> {
-    const incarnation = this.#opener(at).incarnation + 1;
-    const { ballot } = this.#opener(at);
+  #nextIncarnation(at: number, epoch: number): Partial<FastProposer> {
+    const incarnation = this.#fastProposer(at).incarnation + 1;
+    const { ballot } = this.#fastProposer(at);
     if (!this.#rules.startsAgain && ballot !== null && isFloor(ballot)) return { incarnation, unsaved: null };
-    const home = HOMES[epoch] === MEMBERS[at] ? this.#rules.openingBallot(MEMBERS[at] as string, incarnation) : null;
+    const home = HOMES[epoch] === MEMBERS[at] ? this.#rules.fastAcceptBallot(MEMBERS[at] as string, incarnation) : null;
     return { incarnation, ballot: home, read: [], unsaved: null };
   }
 
-  /** Gives an acceptor any message of its epoch. Its own member's openings reach it in memory, once. */
+  /** Gives an acceptor any message of its epoch. Its own member's fast accepts reach it in memory, once. */
   #deliverTo(at: number): void {
     const store = this.#store(at);
-    const { unsaved } = this.#opener(at);
+    const { unsaved } = this.#fastProposer(at);
     const { rival } = this.#state.others;
-    for (const [from, { raises, openings }] of this.#state.openers.entries()) {
+    for (const [from, { raises, fastAccepts }] of this.#state.fastProposers.entries()) {
       for (const { epoch, ballot } of raises) if (epoch === store.epoch) this.#onRaise(at, ballot);
-      for (const vote of from === at ? [] : openings) this.#onOpening(at, vote);
+      for (const vote of from === at ? [] : fastAccepts) this.#onFastAccept(at, vote);
     }
-    if (unsaved !== null) this.#onOpening(at, unsaved, { unsaved: null });
+    if (unsaved !== null) this.#onFastAccept(at, unsaved, { unsaved: null });
     if (rival !== null) this.#onAccept(at, rival);
     else if (this.#spec.rival !== undefined && store.epoch === 0) this.#onPrepare(at, this.#spec.rival);
   }
@@ -248,14 +258,15 @@ export class Steps {
     this.#add(at, { store: { floor, reported } }, () => `raises its floor to ${formatBallot(floor.promised)}`);
   }
 
-  /** @param opener set for the opening of the acceptor's own member. */
-  #onOpening(at: number, vote: Vote, opener?: Partial<Opener>): void {
+  /** @param fastProposer set for the fast accept of the acceptor's own member. */
+  #onFastAccept(at: number, vote: Vote, fastProposer?: Partial<FastProposer>): void {
     const { hasNoClock, forwarder } = this.#spec;
-    if (hasNoClock && opener === undefined && lingers(this.#spec, this.#rules, MEMBERS[at] as string, vote)) return;
-    this.#onAccept(at, vote, opener, forwarder !== undefined);
+    if (hasNoClock && fastProposer === undefined && lingers(this.#spec, this.#rules, MEMBERS[at] as string, vote))
+      return;
+    this.#onAccept(at, vote, fastProposer, forwarder !== undefined);
   }
 
-  #onAccept(at: number, vote: Vote, opener?: Partial<Opener>, keepsAnswer = false): void {
+  #onAccept(at: number, vote: Vote, fastProposer?: Partial<FastProposer>, keepsAnswer = false): void {
     const store = this.#store(at);
     if (vote.epoch !== store.epoch) return;
     const { state, reply } = this.#answer(store, {
@@ -267,9 +278,9 @@ export class Steps {
     // A store may hold the proposal already, from its donor. It votes for it by answering.
     const isAccepted = reply?.type === 'accepted' && !store.votes.some((one) => describe(one) === describe(vote));
     const answers = keepsAnswer && reply !== null ? including(store.answers, vote, reply) : store.answers;
-    if (!isAccepted && opener === undefined && answers === store.answers) return;
+    if (!isAccepted && fastProposer === undefined && answers === store.answers) return;
     const votes = isAccepted ? [...store.votes, vote] : store.votes;
-    const changed = { store: { state, votes, answers }, ...(opener && { opener }) };
+    const changed = { store: { state, votes, answers }, ...(fastProposer && { fastProposer }) };
     this.#add(at, changed, () => `${isAccepted ? 'accepts' : 'rejects'} ${describe(vote)}`);
   }
 
@@ -328,19 +339,19 @@ export class Steps {
     // The member that compares the stores has no rules of its own.
     const taken = sealed.some(({ entries }) => this.#rules.mustTakeRules(0, entries)) ? 1 : 0;
     const isClosed = this.#rules.isClosed(rulesAfter(taken), name);
-    const carryover = isClosed ? null : this.#rules.carriedOver(sealed.map(({ state }) => state));
-    const choice = { seals, carryover, entries: Math.max(...this.#state.stores.map(({ entries }) => entries)) };
+    const transferredState = isClosed ? null : this.#rules.transferred(sealed.map(({ state }) => state));
+    const choice = { seals, transferredState, entries: Math.max(...this.#state.stores.map(({ entries }) => entries)) };
     this.#add(majority[0] ?? 0, { others: { choice } }, () => `gets epoch 1 chosen, by the seals of ${seals}`);
   }
 
-  /** Seals a store, or moves a sealed one to epoch 1: with the carryover, or with what a member there holds. */
+  /** Seals a store, or moves a sealed one to epoch 1: with the transferred state, or with what a member there holds. */
   #changeEpoch(at: number): void {
     const { epoch, isSealed, state: own } = this.#store(at);
     const { choice } = this.#state.others;
     if (epoch > 0) return;
     if (!isSealed) this.#add(at, { store: { isSealed: true } }, () => 'seals its store');
     if (!isSealed || choice === null) return;
-    const { carryover: decision } = choice;
+    const { transferredState: decision } = choice;
     const carried = decision === null ? own : this.#rules.onRequest(own, { type: 'decide', name, decision }).state;
     const sources = this.#state.stores.filter((store) => store.epoch === 1);
     const copies = choice.seals.includes(MEMBERS[at] as string)
@@ -348,15 +359,15 @@ export class Steps {
       : sources.map(({ entries, state }) => this.#afterCopying(at, entries, this.#rules.adopted(own, state)));
     for (const copy of copies) {
       const store = { ...copy, epoch: 1, isSealed: false, floor: UNTOUCHED, reported: [], promise: null };
-      this.#add(at, { store, opener: this.#nextIncarnation(at, 1) }, () => 'enters epoch 1');
+      this.#add(at, { store, fastProposer: this.#nextIncarnation(at, 1) }, () => 'enters epoch 1');
     }
   }
 }
 
 /** Adds an answer to those of a store, in an order of their own. The learner does not look at what a rejection reports. */
-function including(answers: readonly Answer[], opening: Vote, reply: Reply): readonly Answer[] {
-  const keyOf = (answer: Answer) => `${describe(answer.opening)} ${answer.reply.type}`;
-  const answer = { opening, reply: reply.type === 'rejected' ? { ...reply, promised: reply.ballot } : reply };
+function including(answers: readonly Answer[], fastAccept: Vote, reply: Reply): readonly Answer[] {
+  const keyOf = (answer: Answer) => `${describe(answer.fastAccept)} ${answer.reply.type}`;
+  const answer = { fastAccept, reply: reply.type === 'rejected' ? { ...reply, promised: reply.ballot } : reply };
   if (answers.some((one) => keyOf(one) === keyOf(answer))) return answers;
   return [...answers, answer].sort((one, other) => (keyOf(one) < keyOf(other) ? -1 : 1));
 }

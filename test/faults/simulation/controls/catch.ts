@@ -1,22 +1,22 @@
 import { drawUnaimed, withoutRetirement } from '../options.ts';
 import { play } from '../scene.ts';
 import { type Run, type Scope, simulate } from '../simulate.ts';
-import type { Mistake } from '../world.ts';
+import type { SeededBug } from '../world.ts';
 import type { Control } from './control.ts';
 
 /** Members that are near each other wait for each other more often, and so get into each other's way. */
 const NEAR = { isFar: () => false };
 
-/** One run with a planted mistake. */
+/** One run with a seeded bug. */
 export interface Attempt {
   readonly run: Run;
-  /** The same run without the mistake; undefined if no judge objected to the mistake. */
+  /** The same run without the mistake; undefined if no checker objected to the mistake. */
   readonly honest: Run | undefined;
-  /** Whether a judge objected with the mistake, and none without it. */
+  /** Whether a checker objected with the mistake, and none without it. */
   readonly isCaught: boolean;
 }
 
-/** Runs the members with a planted mistake: through its scenario, or else under the random faults of a seed. */
+/** Runs the members with a seeded bug: through its scenario, or else under the random faults of a seed. */
 export async function attempt(control: Control, seed: number): Promise<Attempt> {
   const run = await runOf(control, seed, control, { stopsAtViolation: true });
   if (run.violations.length === 0) return { run, honest: undefined, isCaught: false };
@@ -28,7 +28,7 @@ export async function attempt(control: Control, seed: number): Promise<Attempt> 
   return { run, honest, isCaught: honest.violations.length === 0 };
 }
 
-function runOf({ scenario, world, faults }: Control, seed: number, mistake: Mistake, scope: Scope): Promise<Run> {
+function runOf({ scenario, world, faults }: Control, seed: number, mistake: SeededBug, scope: Scope): Promise<Run> {
   const near = { ...mistake, rules: { ...NEAR, ...mistake.rules } };
   if (scenario !== undefined) return play(scenario, { ...world, seed }, near);
   const drawn = withoutRetirement(drawUnaimed(seed));

@@ -1,7 +1,7 @@
 import type { Options } from '../options.ts';
-import { namesakeOfAMemberNeverMet, oldCopyAfterHellos, stopAfterAHello } from '../scenarios/peers.ts';
+import { namesakeOfAMemberNeverMet, oldCopyAfterHeartbeats, stopAfterAHeartbeat } from '../scenarios/peers.ts';
 import { CALM, type Control } from './control.ts';
-import { byNameAndList, unknownTaken } from './mistakes.ts';
+import { byNameAndList, unknownTaken } from './seeded-bugs.ts';
 
 const SAME_IDS = { isNamesake: true, members: ['n1', 'n2', 'n3'] };
 /** New stores with the ids of the members, beside them. */
@@ -72,19 +72,19 @@ export const CLUSTER_CONTROLS: readonly Control[] = [
     world: { members: 5 },
   },
   {
-    // Found by what is kept at an orderly stop, and by old copies that come back to whom nothing but hellos told of more.
+    // Found by what is kept at an orderly stop, and by old copies that come back to whom nothing but heartbeats told of more.
     name: 'the live count of a hello dropped',
     tampering: { dropsLiveCounts: 'of hellos' },
-    scenario: stopAfterAHello,
+    scenario: stopAfterAHeartbeat,
   },
   {
     name: 'an old copy let in by peers that only hellos told of more',
     tampering: { dropsLiveCounts: 'of all' },
-    scenario: oldCopyAfterHellos,
+    scenario: oldCopyAfterHeartbeats,
   },
   {
     name: 'what is known of peers forgotten at an orderly stop',
     tampering: { forgetsPeersAtClose: true },
-    scenario: stopAfterAHello,
+    scenario: stopAfterAHeartbeat,
   },
 ];

@@ -1,9 +1,9 @@
 import type { Faults, Options } from '../options.ts';
 import type { Scenario } from '../scene.ts';
-import type { Mistake } from '../world.ts';
+import type { SeededBug } from '../world.ts';
 
 /** One rule broken on purpose: a checker that does not notice it checks nothing. */
-export interface Control extends Mistake {
+export interface Control extends SeededBug {
   readonly name: string;
   /**
    * A script that shows the mistake: `scene.ts` says how to write one. A mistake may do without only if most seeds catch
@@ -28,7 +28,7 @@ export const CROWDED: Partial<Options> = {
   lateMaxMs: 600,
 };
 
-/** Writes that go to any member, so that the home's openings and the rounds of others run into each other. */
+/** Writes that go to any member, so that the home's fast accepts and the rounds of others run into each other. */
 export const SCATTERED: Partial<Faults> = { straysShare: 1 };
 
 /** Members that stay up: what keeps them from getting anywhere is the network alone. */

@@ -7,7 +7,7 @@ import { CONTROLS } from './controls.ts';
 /** Most seeds catch a mistake that has no scenario. One that escapes this many needs a scenario: see `scene.ts`. */
 const SEEDS_MAX = 12;
 
-describe('a planted mistake is caught', () => {
+describe('a seeded bug is caught', () => {
   for (const control of CONTROLS.filter(({ scenario }) => scenario !== undefined)) {
     it(`by its scenario: ${control.name}`, async () => {
       const { run, honest } = await attempt(control, 1);

@@ -14,9 +14,13 @@ import { CLUSTER_CONTROLS } from './cluster-controls.ts';
 import { type Control, CROWDED, SCATTERED } from './control.ts';
 import { DAMAGE_CONTROLS } from './damage-controls.ts';
 import { EPOCH_CONTROLS } from './epoch-controls.ts';
+import { FAST_ACCEPT_CONTROLS } from './fast-accept-controls.ts';
 import { FLOOR_CONTROLS } from './floor-controls.ts';
 import { LATE_CONTROLS } from './late-controls.ts';
 import { LEADERSHIP_CONTROLS } from './leadership-controls.ts';
+import { NODE_CONTROLS } from './node-controls.ts';
+import { REGION_CONTROLS } from './region-controls.ts';
+import { RETIREMENT_CONTROLS } from './retirement-controls.ts';
 import {
   acceptsBelowPromise,
   acceptsWithoutPromising,
@@ -31,11 +35,7 @@ import {
   quorumOf,
   readsUnfinished,
   takesSecondValue,
-} from './mistakes.ts';
-import { NODE_CONTROLS } from './node-controls.ts';
-import { OPENING_CONTROLS } from './opening-controls.ts';
-import { REGION_CONTROLS } from './region-controls.ts';
-import { RETIREMENT_CONTROLS } from './retirement-controls.ts';
+} from './seeded-bugs.ts';
 
 /** Ballots of a member that uses its first incarnation again in each of its lives. */
 const firstIncarnation = (member: string) => new BallotSource(member, 1);
@@ -154,7 +154,7 @@ export const CONTROLS: readonly Control[] = [
     world: { members: 3 },
   },
   ...NODE_CONTROLS,
-  ...OPENING_CONTROLS,
+  ...FAST_ACCEPT_CONTROLS,
   ...LEADERSHIP_CONTROLS,
   ...FLOOR_CONTROLS,
   ...LATE_CONTROLS,

@@ -8,18 +8,18 @@ import {
   changeByTheOnlyVoter,
   changeWithLostSeals,
   crashOfTheCoordinator,
+  fastAcceptAfterTheSeal,
   interruptedCopy,
   listInAnEndedEpoch,
   missedFirstWrite,
   newHome,
-  openingAfterTheSeal,
   returnWithAnOverruledVote,
 } from '../scenarios/epochs.ts';
 import { drainAcrossAnEpoch } from '../scenarios/majority.ts';
 import { type Control, SCATTERED } from './control.ts';
 
 /** Changes of members while rounds are under way, some of which end with the epoch. */
-const CHANGES = { ...SCATTERED, changeMeanMs: 700, lossShare: 0.05, lostOpeningShare: 0.2 };
+const CHANGES = { ...SCATTERED, changeMeanMs: 700, lossShare: 0.05, lostFastAcceptShare: 0.2 };
 
 /** Mistakes on the way from one epoch to the next. */
 export const EPOCH_CONTROLS: readonly Control[] = [
@@ -29,7 +29,7 @@ export const EPOCH_CONTROLS: readonly Control[] = [
       onSealedRequest: (state, request) =>
         request.type === 'adopt' ? RULES.onSealedRequest(state, request) : onRequest(state, request),
     },
-    scenario: openingAfterTheSeal,
+    scenario: fastAcceptAfterTheSeal,
   },
   {
     name: 'a drain that is lost in a change of members',
@@ -43,13 +43,13 @@ export const EPOCH_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a carryover without what not all sealed members know to be decided',
-    rules: { mustCarryOver: () => false },
+    rules: { mustTransfer: () => false },
     scenario: changeByTheOnlyVoter,
   },
   {
     name: 'a carryover of what was accepted at the lowest ballot',
     rules: {
-      carriedOver: (held) => {
+      transferred: (held) => {
         const accepted = held.flatMap((one): Accepted[] => (one?.accepted ? [one.accepted] : []));
         return accepted.sort((a, b) => compareBallots(a.ballot, b.ballot))[0] ?? null;
       },
@@ -58,7 +58,9 @@ export const EPOCH_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a carryover of which only the first part is handed down',
-    rules: { carryoverParts: (carryover, bytesMax) => RULES.carryoverParts(carryover, bytesMax).slice(0, 1) },
+    rules: {
+      transferParts: (transferredState, bytesMax) => RULES.transferParts(transferredState, bytesMax).slice(0, 1),
+    },
     scenario: changeByTheOnlyVoter,
     world: { payloadBytesMax: 4_200 },
   },
@@ -82,7 +84,7 @@ export const EPOCH_CONTROLS: readonly Control[] = [
         if (disk.epoch !== NO_EPOCH) disk.isSealed = false;
       },
     },
-    scenario: openingAfterTheSeal,
+    scenario: fastAcceptAfterTheSeal,
   },
   {
     name: 'what a store accepted before, kept in an epoch that began without it',

@@ -1,7 +1,7 @@
 import { DEFAULT_SETTINGS } from '../../../../src/common/settings.ts';
 import {
   homeBelowItsOwnFloor,
-  lateOpeningBelowTheFloor,
+  lateFastAcceptBelowTheFloor,
   undecidedVoteInAJournal,
   unreadJournal,
   voteThatAReadFoundEmpty,
@@ -17,30 +17,30 @@ export const FLOOR_CONTROLS: readonly Control[] = [
   {
     name: 'an acceptor that ignores its floor',
     rules: { rejectionByFloor: () => undefined },
-    scenario: lateOpeningBelowTheFloor,
+    scenario: lateFastAcceptBelowTheFloor,
     world,
   },
   {
     name: 'a journal that counts although its acceptor has not raised its floor',
     rules: { onRaise: (state) => ({ state, reply: null }), journalEndFor: (_, { commit }) => commit },
-    scenario: lateOpeningBelowTheFloor,
+    scenario: lateFastAcceptBelowTheFloor,
     world,
   },
-  { name: 'a floor with one journal read', rules: { journalsToOpen: () => 1 }, scenario: unreadJournal, world },
+  { name: 'a floor with one journal read', rules: { journalsForFastPath: () => 1 }, scenario: unreadJournal, world },
   {
-    name: 'an opening at a floor of a register with an undecided vote',
+    name: 'a fast accept at a floor of a register with an undecided vote',
     rules: WITHOUT_RESERVING,
     scenario: undecidedVoteInAJournal,
     world,
   },
   {
-    name: 'an opening at a floor of a register that a read found empty',
+    name: 'a fast accept at a floor of a register that a read found empty',
     rules: WITHOUT_RESERVING,
     scenario: voteThatAReadFoundEmpty,
     world,
   },
   {
-    name: 'a member that opens below its own floor',
+    name: 'a member that fast-proposes below its own floor',
     rules: { isOutbid: () => false },
     scenario: homeBelowItsOwnFloor,
     world,

@@ -1,7 +1,7 @@
 import { DEFAULT_SETTINGS } from '../../../../src/common/settings.ts';
 import { RULES } from '../../../../src/protocol/rules.ts';
 import {
-  lostVotesOnAnOpening,
+  lostVotesOnAFastAccept,
   reportAcrossAFloor,
   votesAcrossARestart,
   votesAcrossARetirement,
@@ -21,7 +21,7 @@ export const LATE_CONTROLS: readonly Control[] = [
   {
     name: 'a lost vote that is taken for a late vote for ever',
     rules: { shouldGiveUp: () => false },
-    scenario: lostVotesOnAnOpening,
+    scenario: lostVotesOnAFastAccept,
   },
   { name: 'a late vote that reaches the next process', tampering: { keepsInbox: true }, scenario: votesAcrossARestart },
   {

@@ -4,14 +4,16 @@ import { CALM, type Control } from './control.ts';
 /** Mistakes with who takes the clients' writes, and with what one that leads in place of the home may do. */
 export const LEADERSHIP_CONTROLS: readonly Control[] = [
   {
-    name: 'an acting leader that opens in round 0',
+    name: 'an acting leader that fast-proposes in round 0',
     rules: { isHome: () => true },
     faults: { ...CALM, homeAwayMeanMs: 1_000 },
   },
   {
-    // Its own acceptor refuses what it opens then, so that nothing comes of it but a judge's word.
-    name: 'a home that opens a register that its own store knows from an acting leader’s round',
-    rules: { mayOpen: (state, isOpened) => !isOpened && (state === undefined || state.promised.round > 0) },
+    // Its own acceptor refuses what it fast-proposes then, so that nothing comes of it but a checker's word.
+    name: 'a home that fast-proposes a register that its own store knows from an acting leader’s round',
+    rules: {
+      mayFastPropose: (state, isFastProposed) => !isFastProposed && (state === undefined || state.promised.round > 0),
+    },
     faults: { straysShare: 0.3 },
   },
   {

@@ -1,5 +1,5 @@
 import { DEFAULT_SETTINGS } from '../../../../src/common/settings.ts';
-import { listAfterAMissedOpening, missedOpening } from '../scenarios/openings.ts';
+import { listAfterAMissedFastAccept, missedFastAccept } from '../scenarios/fast-accepts.ts';
 import { restartBesideASlowDisk } from '../scenarios/peers.ts';
 import { catchUpAfterAnOverruledVote, readDuringARead, readDuringARound } from '../scenarios/rounds.ts';
 import { CALM, type Control, CROWDED } from './control.ts';
@@ -33,22 +33,22 @@ export const NODE_CONTROLS: readonly Control[] = [
   {
     name: 'what a peer has accepted taken for a decision while catching up',
     rules: { decisionIn: (held) => held?.accepted ?? null },
-    faults: { crashMeanMs: 300, lostOpeningShare: 0.3 },
+    faults: { crashMeanMs: 300, lostFastAcceptShare: 0.3 },
   },
   {
-    name: 'a part of a journal passed over without all of its openings',
+    name: 'a part of a journal passed over without all of its fast accepts',
     rules: { mayPassOver: () => true },
-    scenario: missedOpening,
+    scenario: missedFastAccept,
   },
   {
     name: 'a list from a member that has not heard a majority',
     rules: { journalsToList: () => 1 },
-    scenario: listAfterAMissedOpening,
+    scenario: listAfterAMissedFastAccept,
   },
   {
     name: 'a member that does not catch up',
     rules: { mustTake: () => false },
-    scenario: missedOpening,
+    scenario: missedFastAccept,
   },
   {
     name: 'a read that joins a question which has left',

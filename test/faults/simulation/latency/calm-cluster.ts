@@ -6,7 +6,7 @@ import { emptyDisk } from '../disk.ts';
 import { sleep } from '../service/clients/sleep.ts';
 import { Regions } from '../service/nats/regions.ts';
 import { SimulatedNats } from '../service/nats/simulated-nats.ts';
-import { openUnjudged } from '../service/unjudged-store.ts';
+import { openUnchecked } from '../service/unchecked-store.ts';
 import { VirtualProcess, withVirtualGlobals } from '../service/virtual-process.ts';
 import { Timeline } from '../timeline.ts';
 
@@ -56,7 +56,7 @@ export function inRegions<Result>(
 }
 
 function startMember(process: VirtualProcess, nats: SimulatedNats, members: readonly string[]): Promise<unknown> {
-  const store = openUnjudged(emptyDisk({ cluster: 'c', member: process.name, members }, process.name), process);
+  const store = openUnchecked(emptyDisk({ cluster: 'c', member: process.name, members }, process.name), process);
   const options = { prefix: 'register', dataDir: '', isObserver: false, jetstreamDomain: undefined, store };
   return process.call(async () =>
     assemble({ ...options, connection: await nats.connect(), settings: DEFAULT_SETTINGS }, [], MACHINE),

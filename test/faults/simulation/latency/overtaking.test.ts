@@ -57,7 +57,7 @@ describe('beside a frozen home', () => {
     },
   ];
 
-  test.each(sample(CONTROLS, 1))('the judge finds $mistake', async ({ plant }) => {
+  test.each(sample(CONTROLS, 1))('the checker finds $mistake', async ({ plant }) => {
     plant();
     expect(await misses(WRITES)).not.toEqual([]);
   });
@@ -123,7 +123,7 @@ describe('requests that are overtaken honestly', () => {
     expect(sent).toBe(messages);
   });
 
-  longTest('the judge finds a library that does not learn from them', async () => {
+  longTest('the checker finds a library that does not learn from them', async () => {
     const { note } = RecentPeak.prototype;
     const { noteAnswer } = Overtaking.prototype;
     vi.spyOn(Overtaking.prototype, 'noteAnswer').mockImplementation(function (this: Overtaking, ...given) {

@@ -125,7 +125,7 @@ describe('a slow home', () => {
     },
   ];
 
-  test.each(sample(CONTROLS, 1))('the judge finds $mistake', async ({ plant, goal }) => {
+  test.each(sample(CONTROLS, 1))('the checker finds $mistake', async ({ plant, goal }) => {
     plant();
     expect(await misses(BLOCKED)).toContain(goal);
   });
@@ -279,7 +279,7 @@ describe('the writes stay at the home', () => {
   });
 
   const planted = CASES.filter(({ plant }) => plant !== undefined);
-  test.each(sample(planted, 1))('the judge finds writes that move although $what', async (one) => {
+  test.each(sample(planted, 1))('the checker finds writes that move although $what', async (one) => {
     one.plant?.();
     expect(await movesIn(one)).toBeGreaterThan(0);
   });

@@ -16,9 +16,9 @@ const RECENT = 30;
 
 /** Sends a request to retire to a member, and waits for the outcome or a timeout. */
 export function retire(world: World, { life, process, member }: Host, rule: Rule): Promise<RetireCall> {
-  const { network, timeline, trace, options, rulesJudge, count } = world;
+  const { network, timeline, trace, options, rulesChecker, count } = world;
   const call: RetireCall = { rule, invokedAt: world.instant() };
-  rulesJudge.requests.push(call);
+  rulesChecker.requests.push(call);
   trace.note(`${member} is asked to retire ${JSON.stringify(rule)}`);
   return new Promise((resolve) => {
     const end = ({ outcome }: Pick<RetireResult, 'outcome'>) => {

@@ -10,17 +10,17 @@ import { drawClockError, retire } from './operator.ts';
 const STEP_MAX_MS = 30_000;
 const KEPT = { kind: 'keep', name: 'kept', keepMs: 1_000 } as const;
 
-/** Returns the operations that the judge of majorities repeats, if the run retires names. */
+/** Returns the operations that the checker of majorities repeats, if the run retires names. */
 export function retirementProbes(world: World, majority: readonly Host[], dice: Dice) {
   if (world.options.faults.retireMeanMs === 0) return [];
-  const { rulesJudge, timeline } = world;
+  const { rulesChecker, timeline } = world;
   const request = async (rule: Parameters<typeof retire>[2]) =>
     (await retire(world, dice.pick(majority), rule)).outcome === 'retired';
   // Each majority gets a new mark, because wrong clocks may have left an earlier one in the future.
   const kept = { ...KEPT, name: `kept-${Math.floor(timeline.nowMs)}` };
   let lastMark: number | undefined;
   const hasMoved = async () => {
-    const mark = rulesJudge.markOf(kept.name);
+    const mark = rulesChecker.markOf(kept.name);
     if (mark === undefined) return await request(kept);
     const isLater = mark !== lastMark;
     lastMark = mark;
@@ -34,7 +34,7 @@ export function retirementProbes(world: World, majority: readonly Host[], dice: 
 
 /** Once the faults have stopped, a new `keep` is accepted and its mark moves, although one wall clock stays wrong. */
 export async function expectMovingMark(world: World, dice: Dice): Promise<void> {
-  const { timeline, hosts, rulesJudge, flag } = world;
+  const { timeline, hosts, rulesChecker, flag } = world;
   const endMs = timeline.nowMs + STEP_MAX_MS;
   for (const { wallClock } of hosts) wallClock.set(0);
   let isAccepted = false;
@@ -48,8 +48,8 @@ export async function expectMovingMark(world: World, dice: Dice): Promise<void> 
   const { member, wallClock } = dice.pick(hosts);
   const errorMs = drawClockError(dice);
   wallClock.set(errorMs);
-  const wantedMs = (rulesJudge.markOf(KEPT.name) ?? Number.NaN) + 2_000;
-  if (isAccepted && (await timeline.pass(endMs, () => (rulesJudge.markOf(KEPT.name) ?? 0) >= wantedMs))) return;
+  const wantedMs = (rulesChecker.markOf(KEPT.name) ?? Number.NaN) + 2_000;
+  if (isAccepted && (await timeline.pass(endMs, () => (rulesChecker.markOf(KEPT.name) ?? 0) >= wantedMs))) return;
   const detail = isAccepted ? `the clock of ${member} is wrong by ${errorMs.toFixed(0)} ms` : 'no request succeeded';
   flag({ property: 'once faults stop, retiring succeeds and marks move', register: null, detail });
 }

@@ -29,8 +29,8 @@ export const crashOfTheCoordinator: Scenario = async (scene) => {
   scene.host('n2').crash();
 };
 
-/** The old home opens a register after the others were sealed and compared. One of them has restarted since. */
-export const openingAfterTheSeal: Scenario = async (scene) => {
+/** The old home fast-proposes a register after the others were sealed and compared. One of them has restarted since. */
+export const fastAcceptAfterTheSeal: Scenario = async (scene) => {
   await scene.start();
   scene.world.network.cut(['n1'], ['n2']);
   scene.lose({ to: 'n1', kind: 'seal' });
@@ -53,7 +53,7 @@ async function changeAfterUnannouncedChoices(scene: Scene, coordinator: string):
   const pulls = scene.lose({ kind: 'pull' });
   scene.lose({ from: 'n1', to: 'n3' });
   await scene.write('n1', 'a', 'x');
-  // A restart keeps the next opening from announcing the first one.
+  // A restart keeps the next fast accept from announcing the first one.
   await scene.restart('n1');
   await scene.write('n1', 'b', 'x');
   scene.isolate('n1');
@@ -130,7 +130,7 @@ export const interruptedCopy: Scenario = async (scene) => {
 /** n3 misses the first write of an epoch, and restarts before it has read any journal there. */
 export const missedFirstWrite: Scenario = async (scene) => {
   await scene.start();
-  scene.lose({ to: 'n3', kind: ['pulled', 'open'] });
+  scene.lose({ to: 'n3', kind: ['pulled', 'fastAccept'] });
   scene.change('n2', { home: 'n2' });
   await scene.untilEpoch(1, 'n1', 'n2', 'n3');
   await scene.write('n2', 'a', 'x');

@@ -8,11 +8,11 @@ function untilFloorRaised(scene: Scene): Promise<void> {
   return scene.until(() => scene.host('n2').writesInOneRoundTrip, 5_000);
 }
 
-/** An opening of the home reaches n3 after n3 has raised its floor. */
-export const lateOpeningBelowTheFloor: Scenario = async (scene) => {
+/** A fast accept of the home reaches n3 after n3 has raised its floor. */
+export const lateFastAcceptBelowTheFloor: Scenario = async (scene) => {
   await scene.start();
-  scene.lose({ from: 'n1', kind: ['open', 'prepare'] });
-  const late = scene.hold({ from: 'n1', to: 'n3', kind: 'open' });
+  scene.lose({ from: 'n1', kind: ['fastAccept', 'prepare'] });
+  const late = scene.hold({ from: 'n1', to: 'n3', kind: 'fastAccept' });
   await scene.write('n1', 'a', 'x');
   scene.host('n1').vanish();
   await untilFloorRaised(scene);
@@ -25,8 +25,8 @@ export const lateOpeningBelowTheFloor: Scenario = async (scene) => {
 function chosenWithoutTheActingLeader(lost: 'pull' | 'query'): Scenario {
   return async (scene) => {
     await scene.start();
-    scene.lose({ to: 'n2', kind: 'open' });
-    scene.lose({ to: 'n1', kind: 'opened' });
+    scene.lose({ to: 'n2', kind: 'fastAccept' });
+    scene.lose({ to: 'n1', kind: 'fastAccepted' });
     scene.lose({ from: 'n1', kind: 'prepare' });
     scene.lose({ kind: lost });
     await scene.write('n1', 'a', 'x');
@@ -44,7 +44,7 @@ export const undecidedVoteInAJournal = chosenWithoutTheActingLeader('query');
 /** n3 alone has accepted a value, and n2 has read the register as empty, before n2 raises the floor with n3. */
 export const voteThatAReadFoundEmpty: Scenario = async (scene) => {
   await scene.start();
-  scene.lose({ to: 'n2', kind: 'open' });
+  scene.lose({ to: 'n2', kind: 'fastAccept' });
   scene.lose({ from: 'n3', kind: 'held' });
   // The home crashes before it has saved its own vote.
   scene.host('n1').disk.commitDelayMs = 100;

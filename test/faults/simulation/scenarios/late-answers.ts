@@ -5,15 +5,15 @@ import type { Scenario } from '../scene.ts';
  * answers to probes, which are behind the votes.
  */
 
-/** The votes on the first opening of a process arrive during the first opening of the next one, which reaches nobody. */
+/** The votes on the first fast accept of a process arrive during the first fast accept of the next one, which reaches nobody. */
 export const votesAcrossARestart: Scenario = async (scene) => {
   await scene.start();
-  const late = scene.hold({ to: 'n1', kind: ['opened', 'held'] });
+  const late = scene.hold({ to: 'n1', kind: ['fastAccepted', 'held'] });
   await scene.write('n1', 'a', 'x');
   await scene.restart('n1');
-  const openings = scene.lose({ kind: 'open' });
+  const fastAccepts = scene.lose({ kind: 'fastAccept' });
   const second = scene.beginWrite('n1', 'b', 'y');
-  await scene.untilMatched(openings);
+  await scene.untilMatched(fastAccepts);
   late.end();
   await scene.finish(second);
 };
@@ -34,12 +34,12 @@ export const reportAcrossAFloor: Scenario = async (scene) => {
   await scene.write('n2', 'a', 'x');
 };
 
-/** The home still waits for its opening when that reaches n3, which has since helped to end the epoch without the home. */
+/** The home still waits for its fast accept when that reaches n3, which has since helped to end the epoch without the home. */
 export const votesAcrossASeal: Scenario = async (scene) => {
   await scene.start();
   scene.lose({ to: 'n1', kind: ['seal', 'requests', 'pull', 'held'] });
-  scene.lose({ to: 'n2', kind: 'open' });
-  const late = scene.hold({ to: 'n3', kind: 'open' });
+  scene.lose({ to: 'n2', kind: 'fastAccept' });
+  const late = scene.hold({ to: 'n3', kind: 'fastAccept' });
   await scene.write('n1', 'a', 'x');
   const choice = scene.hold({ from: 'n2', to: 'n3', kind: 'prepare' });
   scene.change('n2', { home: 'n2' });
@@ -54,7 +54,7 @@ export const votesAcrossASeal: Scenario = async (scene) => {
 /** The votes on a write arrive after its name was retired. */
 export const votesAcrossARetirement: Scenario = async (scene) => {
   await scene.start();
-  const late = scene.hold({ to: 'n1', kind: ['opened', 'held'] });
+  const late = scene.hold({ to: 'n1', kind: ['fastAccepted', 'held'] });
   await scene.write('n1', 'a', 'x');
   await scene.retire('n2', 'a');
   await scene.pass(1_000);
@@ -62,10 +62,10 @@ export const votesAcrossARetirement: Scenario = async (scene) => {
   await scene.pass(100);
 };
 
-/** The votes on one opening are lost. */
-export const lostVotesOnAnOpening: Scenario = async (scene) => {
+/** The votes on one fast accept are lost. */
+export const lostVotesOnAFastAccept: Scenario = async (scene) => {
   await scene.start();
-  const votes = scene.lose({ kind: 'opened' });
+  const votes = scene.lose({ kind: 'fastAccepted' });
   await scene.write('n1', 'a', 'x');
   votes.end();
   await scene.expectService(['n1', 'n2']);

@@ -30,7 +30,7 @@ export const deathOfTheSource: Scenario = async (scene) => {
 };
 
 /**
- * n3 ends the epoch, with a carryover of 1.8 MB, and enters the next one. Its link slows down to 1 Mbit/s before the
+ * n3 ends the epoch, with a state transfer of 1.8 MB, and enters the next one. Its link slows down to 1 Mbit/s before the
  * others learn of that, so their only donor is slow.
  */
 export const onlyDonorOnASlowLink: Scenario = async (scene) => {
@@ -127,8 +127,8 @@ export function manyUndecidedOnASlowLink(holders: readonly string[], valueBytes:
   };
 }
 
-/** The members change while only n3 has votes on 600 kB of writes. The carryover crosses a link of 1 Mbit/s to n2. */
-export const largeCarryoverOnASlowLink: Scenario = async (scene) => {
+/** The members change while only n3 has votes on 600 kB of writes. The transferred state crosses a link of 1 Mbit/s to n2. */
+export const largeTransferOnASlowLink: Scenario = async (scene) => {
   await leaveVotesAtN3(scene);
   scene.world.network.links.limit('n2', 1);
   scene.change('n3', {});
@@ -169,7 +169,7 @@ export const clockSetBackDuringAChange: Scenario = async (scene) => {
 
 /**
  * n2 misses 1.8 MB, and returns on a link of 1 Mbit/s, which carries that in 14.4 s. Then its seal is needed for a change
- * of members. Its catch-up, its lists and its search for the carryover all want the same values.
+ * of members. Its catch-up, its lists and its search for the transferred state all want the same values.
  */
 export function changeWithOneBehindOnASlowLink(coordinator: string): Scenario {
   return async (scene) => {

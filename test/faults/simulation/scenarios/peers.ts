@@ -12,26 +12,26 @@ export const restartBesideASlowDisk: Scenario = async (scene) => {
   await scene.read('n2', 'a');
 };
 
-/** n3 learns of a commit of n2 by a hello, and is stopped before its next heartbeat. */
-export const stopAfterAHello: Scenario = async (scene) => {
+/** n3 learns of a commit of n2 by a heartbeat, and is stopped before its next heartbeat. */
+export const stopAfterAHeartbeat: Scenario = async (scene) => {
   await scene.start();
   scene.lose({ from: 'n2', to: 'n3' });
   await scene.write('n1', 'a', 'x');
   await scene.pass(100);
-  const hello = scene.hold({ from: 'n2', to: 'n3', kind: 'hello' });
-  await scene.untilMatched(hello);
-  hello.end();
+  const heartbeat = scene.hold({ from: 'n2', to: 'n3', kind: 'heartbeat' });
+  await scene.untilMatched(heartbeat);
+  heartbeat.end();
   await scene.pass(3);
   scene.host('n3').leave();
   await scene.until(() => scene.host('n3').state === 'down');
 };
 
-/** n2 comes back on an old copy of its disk. Only hellos have told its peers of a later commit. */
-export const oldCopyAfterHellos: Scenario = async (scene) => {
+/** n2 comes back on an old copy of its disk. Only heartbeats have told its peers of a later commit. */
+export const oldCopyAfterHeartbeats: Scenario = async (scene) => {
   await scene.start();
   const n2 = scene.host('n2');
   n2.copyDisk();
-  const others = scene.lose({ from: 'n2', except: ['hello', 'welcome'] });
+  const others = scene.lose({ from: 'n2', except: ['heartbeat', 'welcome'] });
   await scene.write('n1', 'a', 'x');
   await scene.pass(2_500);
   n2.comeBackOnOldCopy();

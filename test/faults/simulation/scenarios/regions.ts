@@ -4,11 +4,11 @@ import type { Scenario } from '../scene.ts';
  * Scenarios about passed writes. Each member is in a region of its own, and n1 is the home.
  */
 
-/** n3 accepts the opening of its write, and the home crashes before it has saved its own vote. */
-export const openerLosesItsVote: Scenario = async (scene) => {
+/** n3 accepts the fast accept of its write, and the home crashes before it has saved its own vote. */
+export const fastProposerLosesItsVote: Scenario = async (scene) => {
   await scene.start();
   await scene.pass(1_100);
-  scene.lose({ to: 'n2', kind: 'open' });
+  scene.lose({ to: 'n2', kind: 'fastAccept' });
   scene.host('n1').disk.commitDelayMs = 3_000;
   const write = scene.beginWrite('n3', 'a', 'x');
   await scene.pass(100);
@@ -16,8 +16,8 @@ export const openerLosesItsVote: Scenario = async (scene) => {
   await scene.finish(write);
 };
 
-/** The home opens a passed write while its acceptor is about to promise a round of n2, and so rejects its own opening. */
-export const openerRejectsItsOpening: Scenario = async (scene) => {
+/** The home fast-proposes a passed write while its acceptor is about to promise a round of n2, and so rejects its own fast accept. */
+export const fastProposerRejectsItsFastAccept: Scenario = async (scene) => {
   await scene.start();
   await scene.pass(1_100);
   scene.lose({ kind: 'pull' });

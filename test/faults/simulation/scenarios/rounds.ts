@@ -21,7 +21,7 @@ export const roundAfterAnUnannouncedChoice: Scenario = async (scene) => {
   await overruleLoneVote(scene);
   scene.isolate('n2');
   await scene.restart('n3');
-  // The next write must not join the first opening.
+  // The next write must not join the first fast accept.
   await scene.pass(1_000);
   await scene.write('n1', 'a', 'z');
 };
@@ -35,7 +35,7 @@ export const catchUpAfterAnOverruledVote: Scenario = async (scene) => {
 /** An accept arrives after its acceptor has promised a higher ballot, and has restarted. */
 export const lateAccept: Scenario = async (scene) => {
   await scene.start();
-  scene.lose({ kind: ['pull', 'open', 'accept'] });
+  scene.lose({ kind: ['pull', 'fastAccept', 'accept'] });
   scene.world.network.cut(['n1'], ['n2']);
   const late = scene.hold({ from: 'n2', to: 'n3', kind: 'accept' });
   const first = scene.beginWrite('n2', 'a', 'x');
@@ -64,8 +64,8 @@ export const latePromise: Scenario = async (scene) => {
 /** Of five members, only n3 hears the proposers, and each of its answers arrives twice. */
 export const duplicatedAnswers: Scenario = async (scene) => {
   await scene.start();
-  scene.lose({ to: ['n1', 'n2', 'n4', 'n5'], kind: ['requests', 'open'] });
-  scene.duplicate({ from: 'n3', kind: ['replies', 'opened'] });
+  scene.lose({ to: ['n1', 'n2', 'n4', 'n5'], kind: ['requests', 'fastAccept'] });
+  scene.duplicate({ from: 'n3', kind: ['replies', 'fastAccepted'] });
   await scene.finish(scene.beginWrite('n1', 'a', 'x'), scene.beginWrite('n2', 'b', 'y'));
 };
 
@@ -85,7 +85,7 @@ export const repeatedOperation: Scenario = async (scene) => {
 /** A reader meets a vote that only the home has. */
 export const readOfALoneVote: Scenario = async (scene) => {
   await scene.start();
-  scene.lose({ from: 'n1', kind: ['open', 'prepare'] });
+  scene.lose({ from: 'n1', kind: ['fastAccept', 'prepare'] });
   await scene.write('n1', 'a', 'x');
   await scene.read('n1', 'a');
 };
@@ -106,7 +106,7 @@ export const readDuringARead: Scenario = async (scene) => {
 export const readDuringARound: Scenario = async (scene) => {
   await scene.start();
   scene.lose({ kind: 'pull' });
-  scene.lose({ from: 'n1', kind: ['open', 'prepare'] });
+  scene.lose({ from: 'n1', kind: ['fastAccept', 'prepare'] });
   await scene.write('n1', 'a', 'x');
   scene.lose({ to: 'n3', kind: 'query' });
   scene.lose({ to: 'n1', kind: 'prepare' });

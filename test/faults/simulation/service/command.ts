@@ -1,8 +1,8 @@
 import { formatCall } from '../history/history.ts';
-import { SERVICE_MISTAKES } from './mistakes.ts';
 import { quietRuns } from './operations/quiet-runs.ts';
 import { type ServiceRun, simulateService } from './run.ts';
 import { SCENES } from './scenes.ts';
+import { SERVICE_SEEDED_BUGS } from './seeded-bugs.ts';
 
 /* The part of `npm run simulate` that runs the library. */
 
@@ -20,9 +20,9 @@ export function* explainService({ seed, world, violations }: ServiceRun, flag = 
   yield `To repeat it: npm run simulate -- ${flag}${regions} --seed ${seed} --runs 1 --trace`;
 }
 
-/** Counts the seeds that catch each planted mistake with `part` in its name. Returns whether all seeds caught all. */
-export async function runServiceMistakes(part: string, firstSeed: number, runs: number): Promise<boolean> {
-  const selected = SERVICE_MISTAKES.filter(({ name }) => name.includes(part));
+/** Counts the seeds that catch each seeded bug with `part` in its name. Returns whether all seeds caught all. */
+export async function runServiceSeededBugs(part: string, firstSeed: number, runs: number): Promise<boolean> {
+  const selected = SERVICE_SEEDED_BUGS.filter(({ name }) => name.includes(part));
   if (selected.length === 0) console.log(`No planted mistake has "${part}" in its name.`);
   let isEachCaught = selected.length > 0;
   for (const mistake of selected) {

@@ -15,7 +15,7 @@ test('no refused write takes effect when an overloaded home and its acting leade
   expect(run.world.members.filter(({ status }) => status?.takesRegionWrites)).toEqual([]);
 });
 
-test('the judge finds members that do not notice the duplicates', async () => {
+test('the checker finds members that do not notice the duplicates', async () => {
   const route: Tampering['route'] = (subject, subscribers) => (subject.includes('.@.queue.') ? [] : subscribers);
   const { violations } = await simulateService(SEED, { ...PLAY, tampering: { route } });
   expect(violations.map(({ property }) => property)).toContain('linearizability');

@@ -1,7 +1,7 @@
 import { subjectsOf } from '../../../../src/common/contract/subjects.ts';
 import { sleep, until } from './clients/sleep.ts';
 import type { MemberHost } from './member-host.ts';
-import type { Outage } from './operations/operation-judge.ts';
+import type { Outage } from './operations/operation-checker.ts';
 import type { ServiceWorld } from './service-world.ts';
 
 /** Strikes, and undoes what it did after `durationMs`. `member` is mostly the one that takes the writes. */

@@ -6,7 +6,7 @@ import { NO_EPOCH, peersIn } from '../../../../src/protocol/epochs.ts';
 import { type Disk, emptyDisk, loseIndex } from '../disk.ts';
 import { HangingDisk } from './hanging-disk.ts';
 import type { ServiceWorld } from './service-world.ts';
-import { openUnjudged } from './unjudged-store.ts';
+import { openUnchecked } from './unchecked-store.ts';
 import type { VirtualProcess } from './virtual-process.ts';
 
 const MACHINE: Machine = {
@@ -52,7 +52,7 @@ export class MemberHost {
     if (this.#process?.isAlive) return;
     const process = this.#world.spawn(this.name);
     this.#process = process;
-    const store = openUnjudged(this.#disk, process, () => this.#world.wayMs + this.#world.nats.meanLateMs);
+    const store = openUnchecked(this.#disk, process, () => this.#world.wayMs + this.#world.nats.meanLateMs);
     this.disk.attach(store, process);
     process.enter(() => {
       this.#run(store, { ...this.#world.settings, ...changed })

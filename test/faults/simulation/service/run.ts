@@ -1,12 +1,12 @@
 import { createRegisters } from '../../../../src/client/index.ts';
 import { Dice } from '../dice.ts';
 import type { Violation } from '../history/history.ts';
-import { judge } from './clients/judge.ts';
+import { check } from './clients/checker.ts';
 import { recordDecisions } from './clients/load.ts';
 import { retireAllAlong } from './clients/operator.ts';
 import { settleAll } from './clients/settle.ts';
 import { bringFaults, outagesIn } from './faults.ts';
-import { WATCHED_WITHIN_MS } from './operations/operation-judge.ts';
+import { WATCHED_WITHIN_MS } from './operations/operation-checker.ts';
 import { startTraffic } from './operations/traffic.ts';
 import { SCENES, type Scene } from './scenes.ts';
 import { type ClientHost, ServiceWorld, SMALL_PAYLOAD_BYTES, type Tampering } from './service-world.ts';
@@ -60,7 +60,7 @@ const underFaults: Scene = async (world, client) => {
   const listOutages = isCatchUpSlow ? [{ fromMs: 0, toMs: world.timeline.nowMs }] : outages;
   await world.heal();
   isOver = true;
-  await traffic.judge({
+  await traffic.check({
     endsWithinMs: Math.max(ENDS_WITHIN_MS, BACKLOG_MS / world.settings.pendingOperationsMax),
     watchedWithinMs: WATCHED_WITHIN_MS,
     outagesOf: (_, duty) => (duty === 'list' ? listOutages : outages),
@@ -73,7 +73,7 @@ const underFaults: Scene = async (world, client) => {
 };
 
 /**
- * Runs the shipped library against the shipped service and members, over a simulated NATS, and judges what the clients
+ * Runs the shipped library against the shipped service and members, over a simulated NATS, and checks what the clients
  * were told. Equal arguments give equal runs.
  */
 export function simulateService(
@@ -92,7 +92,7 @@ export function simulateService(
         isOver = true;
       });
     if (!(await timeline.pass(RUN_MAX_MS, () => isOver))) recorder.flag('every call ends', 'the run got stuck');
-    return { seed, world, violations: judge(recorder) };
+    return { seed, world, violations: check(recorder) };
   });
 }
 
@@ -106,5 +106,5 @@ async function direct(world: ServiceWorld, scene: Scene): Promise<void> {
   await Promise.all(world.clients.map(({ process, application }) => process.call(() => application.settle())));
   await client.process.call(() => settleAll(client.plain, recorder, registers.names));
   await Promise.all(world.clients.map(({ process, application }) => process.call(() => application.endWaits())));
-  await client.process.call(async () => await world.readers?.judge(false));
+  await client.process.call(async () => await world.readers?.check(false));
 }

@@ -15,7 +15,7 @@ import type { SimulatedJetStream } from './nats/simulated-jetstream.ts';
 import { type NatsOptions, SimulatedNats, type Subscriber } from './nats/simulated-nats.ts';
 import { VirtualProcess } from './virtual-process.ts';
 
-/** What a run gets wrong on purpose, to show that the judge notices. */
+/** What a run gets wrong on purpose, to show that the checker notices. */
 export interface Tampering {
   /** Changes the library that applications use. */
   readonly library?: (real: Library) => Partial<Library>;

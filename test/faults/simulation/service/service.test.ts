@@ -6,9 +6,9 @@ import { formatCall } from '../history/history.ts';
 import { explainService } from './command.ts';
 import { HISTORY_SCENES, NO_HISTORY, NOT_RETIRED } from './history-scenes.ts';
 import { MemberHost } from './member-host.ts';
-import { SERVICE_MISTAKES } from './mistakes.ts';
 import { simulateService } from './run.ts';
 import { SCENES } from './scenes.ts';
+import { SERVICE_SEEDED_BUGS } from './seeded-bugs.ts';
 
 describe('the library and the service tell applications the truth', () => {
   // With 40,006 a reader without a name loses the last decision on the way.
@@ -53,7 +53,7 @@ describe('members publish no history and no retired value', () => {
       plant: () => vi.spyOn(allRules, 'hasAllRules').mockResolvedValue(true),
       property: NOT_RETIRED,
     },
-  ])('in regions, and the judge finds $mistake', async ({ scene, plant, property }) => {
+  ])('in regions, and the checker finds $mistake', async ({ scene, plant, property }) => {
     expect([...explainService(await simulateService(1, { scene, hasRegions: true }))]).toEqual([]);
     plant();
     const { violations } = await simulateService(1, { scene, hasRegions: true });
@@ -61,7 +61,7 @@ describe('members publish no history and no retired value', () => {
   });
 });
 
-test.each(sample(SERVICE_MISTAKES, 3))('the judge finds $name', async (mistake) => {
+test.each(sample(SERVICE_SEEDED_BUGS, 3))('the checker finds $name', async (mistake) => {
   const { violations } = await simulateService(1, { scene: SCENES[mistake.scene], tampering: mistake });
   expect(violations.map(({ property }) => property)).toContain(mistake.property);
 });

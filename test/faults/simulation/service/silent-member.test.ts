@@ -84,7 +84,7 @@ const CONTROLS = [
   },
 ];
 
-test.each(sample(CONTROLS, 1))('the judge finds $mistake', async ({ plant, property, scene }) => {
+test.each(sample(CONTROLS, 1))('the checker finds $mistake', async ({ plant, property, scene }) => {
   plant();
   const { violations } = await simulateService(1, { scene: scene ?? silentMember(SILENCES['cut off'], 2) });
   expect(violations.map((violation) => violation.property)).toContain(property);

@@ -26,7 +26,7 @@ async function play<Result>(scene: (world: ServiceWorld) => Promise<Result>): Pr
       result = await scene(world);
     },
   });
-  // These writes are not part of the history. `Writers` judges them by the disks.
+  // These writes are not part of the history. `Writers` checks them by the disks.
   expect(world.recorder.violations).toEqual([]);
   return result;
 }

@@ -21,7 +21,7 @@ export interface Flood {
 const CLIENTS = 4;
 const VALUES_PER_MESSAGE = 32;
 const TIMES_THE_CAPACITY = 2;
-/** The time in which the queues fill, and the time that is judged after it. */
+/** The time in which the queues fill, and the time that is checked after it. */
 const RISE_MS = 6_000;
 const FLOOD_MS = 8_000;
 const CAPACITY_MS = 4_000;

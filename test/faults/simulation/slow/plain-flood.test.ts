@@ -80,7 +80,7 @@ test.each(sample(['subject', 'envelope'] as const, 1))(
   },
 );
 
-test('the judge finds a member that begins every write', async () => {
+test('the checker finds a member that begins every write', async () => {
   vi.spyOn(HeldWrites.prototype, 'before').mockImplementation((handler) => handler);
   expect(await longQueue('subject')).toContain('429');
 });

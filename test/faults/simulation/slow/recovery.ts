@@ -3,7 +3,7 @@ import { sleep } from '../service/clients/sleep.ts';
 import type { ServiceWorld } from '../service/service-world.ts';
 import { type Flood, Writers } from './flood.ts';
 
-/* Judges the seconds after some trouble: a load that won whole before wins whole again. One service has both. */
+/* Checks the seconds after some trouble: a load that won whole before wins whole again. One service has both. */
 
 /** Returns the outcomes of its writes. */
 type Load = (writers: Writers) => Promise<readonly string[]>;

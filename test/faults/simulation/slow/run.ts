@@ -2,7 +2,7 @@ import { DEFAULT_SETTINGS } from '../../../../src/common/settings.ts';
 import { Dice } from '../dice.ts';
 import { play, type Scenario } from '../scene.ts';
 import type { Run } from '../simulate.ts';
-import { PaceJudge } from './pace-judge.ts';
+import { PaceChecker } from './pace-checker.ts';
 import { type Conditions, drawConditions, slowDown } from './slowness.ts';
 
 /** The default settings, and messages that keep their order. */
@@ -27,7 +27,7 @@ export function underSlowness(conditions: Conditions): Scenario {
       if (condition === 'dead') host.vanish();
       return slowDown(world, host, condition === 'dead' ? {} : condition);
     });
-    await new PaceJudge(world, new Dice(world.options.seed ^ 0x9ace), conditions).expectPace();
+    await new PaceChecker(world, new Dice(world.options.seed ^ 0x9ace), conditions).expectPace();
     for (const end of ends) end();
   };
 }

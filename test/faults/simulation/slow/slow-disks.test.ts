@@ -114,18 +114,18 @@ test.each<[string, Options['wayMs'], number]>([
   }),
 );
 
-test('a lost opening costs one phase timeout', () =>
+test('a lost fast accept costs one phase timeout', () =>
   measure(AS_SHIPPED, async (scene) => {
     const { timeline, options } = scene.world;
     const startedMs = timeline.nowMs;
-    scene.lose({ kind: 'open' });
+    scene.lose({ kind: 'fastAccept' });
     const write = scene.beginWrite('n1', 'a', 'v');
     await scene.finish(write);
     expect((await write).outcome).toBe('won');
     expect(timeline.nowMs - startedMs).toBeLessThan(options.settings.phaseTimeoutMs + 20);
   }));
 
-test('slow commits neither keep openings small nor count as overload', () =>
+test('slow commits neither keep fast accepts small nor count as overload', () =>
   measure({ ...AS_SHIPPED, regions: 3 }, async (scene) => {
     setDisks(scene, 450, 450, 450);
     await writeFor(scene, 5);

@@ -2,7 +2,7 @@ import { DEFAULT_SETTINGS } from '../../../../src/common/settings.ts';
 import { assemble } from '../../../../src/node/assemble.ts';
 import type { SteleNode } from '../../../../src/node/index.ts';
 import type { Disk } from '../disk.ts';
-import { openUnjudged } from '../service/unjudged-store.ts';
+import { openUnchecked } from '../service/unchecked-store.ts';
 import type { VirtualProcess } from '../service/virtual-process.ts';
 import { OBSERVER, PREFIX, type ToolsWorld } from './tools-world.ts';
 
@@ -58,7 +58,7 @@ export class Machine {
 
   async #run(process: VirtualProcess): Promise<void> {
     const { disk, name } = this;
-    const store = openUnjudged(disk, process);
+    const store = openUnchecked(disk, process);
     const connection = await this.#world.nats.connect();
     const options = { prefix: PREFIX, dataDir: '', isObserver: name === OBSERVER, jetstreamDomain: undefined };
     const roster = {

@@ -45,7 +45,7 @@ test.each(sample([1, 2, 3, 4, 5, 6], 1))('an observer that is down outlasts all 
   expect(await violatedBy(seed)).toEqual([]);
 });
 
-longTest('the judge finds members that keep their rosters to themselves', async () => {
+longTest('the checker finds members that keep their rosters to themselves', async () => {
   vi.spyOn(RosterKeeper.prototype, 'onReport').mockReturnValue();
   expect(await violatedBy(1)).toEqual([KNOWN]);
 });

@@ -3,9 +3,9 @@ import { sleep } from '../../../../src/common/timing/timers.ts';
 import type { Dice } from '../dice.ts';
 import { withVirtualGlobals } from '../service/virtual-process.ts';
 import { type Condition, DAMAGES } from './damage.ts';
-import { LIVE_JUDGES } from './live-judges.ts';
+import { LIVE_CHECKERS } from './live-checkers.ts';
 import { type History, OperatedCluster, REST_MS } from './operated-cluster.ts';
-import { judgeKinship, judgeLoss } from './recovery-judges.ts';
+import { checkKinship, checkLoss } from './recovery-checkers.ts';
 import { OPERATOR, ToolsWorld } from './tools-world.ts';
 
 export type DamageName = keyof typeof DAMAGES;
@@ -26,7 +26,7 @@ const RUN_MAX_MS = 1_200_000;
 const RECOVERIES = 8;
 
 /**
- * Gives two clusters a history, damages one, runs the shipped tools, and judges their verdicts by the disks. Equal
+ * Gives two clusters a history, damages one, runs the shipped tools, and checks their verdicts by the disks. Equal
  * arguments give equal runs.
  * @param damage makes it a short run with this damage, of three members and an observer.
  */
@@ -84,12 +84,12 @@ async function operate(world: ToolsWorld, { damage, ofCluster, ofOther }: Plan):
   world.count(`cluster: ${damage}`);
   const condition: Condition = await DAMAGES[damage](cluster, other);
   await sleep(dice.between(1_000, REST_MS));
-  for (const judge of LIVE_JUDGES) {
-    await Promise.all([condition.meanwhile?.(), sleep(dice.wait(150)).then(() => judge(cluster, condition, other))]);
+  for (const check of LIVE_CHECKERS) {
+    await Promise.all([condition.meanwhile?.(), sleep(dice.wait(150)).then(() => check(cluster, condition, other))]);
   }
   for (const machine of cluster.machines) machine.kill();
   for (let round = 0; round < RECOVERIES; round += 1) {
-    await judgeKinship(cluster, other);
-    await judgeLoss(cluster);
+    await checkKinship(cluster, other);
+    await checkLoss(cluster);
   }
 }

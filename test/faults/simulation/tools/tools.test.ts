@@ -28,7 +28,7 @@ const { hear } = ServingPeers.prototype;
 const { isKept } = verdicts;
 const SEEDS_MAX = 40;
 
-const MISTAKES: [string, DamageName, string, () => unknown, firstSeed?: number][] = [
+const SEEDED_BUGS: [string, DamageName, string, () => unknown, firstSeed?: number][] = [
   [
     'a recovery that trusts the name of a cluster',
     'decision lost',
@@ -73,7 +73,7 @@ const MISTAKES: [string, DamageName, string, () => unknown, firstSeed?: number][
   ],
 ];
 
-test.each(sample(MISTAKES, 1))('the judge finds %s', async (_, damage, property, plant, firstSeed = 1) => {
+test.each(sample(SEEDED_BUGS, 1))('the checker finds %s', async (_, damage, property, plant, firstSeed = 1) => {
   plant();
   const isFound = async (seed: number) =>
     (await simulateTools(seed, damage)).violations.some((one) => one.property === property);

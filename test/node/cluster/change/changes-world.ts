@@ -72,7 +72,7 @@ export class Changes {
     const world = new Changes(members);
     for (const member of world.#members) world.run(member);
     await world.until(() => world.#members.every((member) => world.host(member).servesIn === 0));
-    // With the next hellos, each learns that the others are enrolled.
+    // With the next heartbeats, each learns that the others are enrolled.
     await world.clock.pass(DEFAULT_SETTINGS.heartbeatMs);
     return world;
   }

@@ -41,7 +41,7 @@ describe('a member that has missed an epoch', () => {
     expect(write.result?.outcome).toBe('won');
   });
 
-  test('turns to the other member when one answers hellos and no pulls', async () => {
+  test('turns to the other member when one answers heartbeats and no pulls', async () => {
     const { world, n3 } = await withOneLeftBehind(10, 1);
     world.loses = (from, _, { type }) => from === 'n1' && type === 'pulled';
     world.run('n3');
@@ -122,9 +122,9 @@ describe('the end of an epoch', () => {
     const { world, names, laggard } = await withLaggard(5);
     world.change('n1', { home: 'n2' });
     await world.until(() => world.host('n2').servesIn === 1, 500);
-    const { seals, carryover, journals } = await choiceOf(world, 'n2');
+    const { seals, transferredState, journals } = await choiceOf(world, 'n2');
     expect(seals).toHaveLength(4);
-    expect(carryover).toEqual([]);
+    expect(transferredState).toEqual([]);
     expect(journals.map(({ member }) => member)).not.toContain('n5');
     world.loses = () => false;
     await world.until(() => laggard.servesIn === 1);
@@ -139,7 +139,7 @@ describe('the end of an epoch', () => {
     laggard.bytesPerMs = 50;
     world.loses = () => false;
     await world.until(() => laggard.servesIn === 1 && world.host('n2').servesIn === 1, 20_000);
-    expect((await choiceOf(world, 'n2')).carryover).toEqual([]);
+    expect((await choiceOf(world, 'n2')).transferredState).toEqual([]);
     expect(await world.lacking('n3', names)).toEqual([]);
   });
 

@@ -17,8 +17,8 @@ function world(...next: string[]) {
   const step = { signal: new AbortController().signal, waitsFor: () => undefined, pause: settled };
   const written = new Map<string, Uint8Array>();
   const registers = {
-    writeCarryover: async (_: number, carryover: readonly PulledRegister[]) =>
-      step.signal.aborted ? undefined : carryover.map(({ name }) => `part-with-${name}`),
+    writeTransferredState: async (_: number, transferredState: readonly PulledRegister[]) =>
+      step.signal.aborted ? undefined : transferredState.map(({ name }) => `part-with-${name}`),
     write: async (name: string, value: Uint8Array) => written.set(name, value) && DECISION,
   };
   const coordinator = new Coordinator(context, {
@@ -58,7 +58,7 @@ test('nothing is collected before the seals are enough', async () => {
   expect(await coordinator.collect(step)).toBe('FAILED');
 });
 
-test('the choice names the seals that count, their carryover, and the journals of those among them that stay', async () => {
+test('the choice names the seals that count, their transferred state, and the journals of those among them that stay', async () => {
   const { stores, coordinator, step, written, seal } = world('n2', 'n3');
   await stores[1].put(VOTED, 'a');
   await stores[2].put(VOTED, 'not-sealed');
@@ -69,12 +69,12 @@ test('the choice names the seals that count, their carryover, and the journals o
     number: 1,
     replicas: ['n2', 'n3'].map(replicaOf),
     seals: ['disk-of-n1', 'disk-of-n2'],
-    carryover: ['part-with-a'],
+    transferredState: ['part-with-a'],
     journals: [{ ...replicaOf('n2'), commit: 1 }],
   });
 });
 
-test('no epoch is proposed whose carryover was not written to its end', async () => {
+test('no epoch is proposed whose transferred state was not written to its end', async () => {
   const { stores, coordinator, step, written, seal } = world('n1', 'n2', 'n3');
   await seal(stores[1]);
   await coordinator.collect(step);
@@ -82,7 +82,7 @@ test('no epoch is proposed whose carryover was not written to its end', async ()
   expect([await coordinator.choose(step), written.size]).toEqual([undefined, 0]);
 });
 
-describe('an incomplete comparison is not the carryover', () => {
+describe('an incomplete comparison is not the transferred state', () => {
   const LARGE = decidedWith(new Uint8Array(70_000));
 
   test.each([

@@ -11,7 +11,7 @@ const STEP: Step = { signal: new AbortController().signal, waitsFor: () => undef
 describe('the registers of an epoch', () => {
   const REGISTERS = ['a', 'b'].map((name) => ({ name, ...DECIDED }));
 
-  /** Registers that are decided at the second attempt, and a member that takes the carryover from them. */
+  /** Registers that are decided at the second attempt, and a member that takes the transferred state from them. */
   function world() {
     const store = new TestStore('n1');
     const decided = new Map<string, typeof DECISION | undefined>();
@@ -28,16 +28,17 @@ describe('the registers of an epoch', () => {
         settle(name === 'moved' ? undefined : decision ? { outcome: 'decided', decision } : { outcome: 'unavailable' });
       },
     };
-    // Each register of the carryover takes a part of its own.
+    // Each register of the transferred state takes a part of its own.
     const { context } = contextOf({ settings: { batchBytesMax: 400 } });
     const registers = new EpochRegisters(context, { tasks, reader, acceptor: store } as unknown as EpochRegistersParts);
-    const take = (carryover: readonly string[] = []) => registers.saveCarryover({ carryover } as Choice);
+    const take = (transferredState: readonly string[] = []) =>
+      registers.saveTransferredState({ transferredState } as Choice);
     return { store, registers, take };
   }
 
-  test('bring every part of a carryover to the store that takes it, as decided', async () => {
+  test('bring every part of a state transfer to the store that takes it, as decided', async () => {
     const { store, registers, take } = world();
-    const names = await registers.writeCarryover(1, REGISTERS, STEP);
+    const names = await registers.writeTransferredState(1, REGISTERS, STEP);
     expect(names).toEqual(['_epoch.1.6-srv11-session-of-n1.1', '_epoch.1.6-srv11-session-of-n1.2']);
     expect(await take(names)).toBe(true);
     expect(Object.entries(store.states).map(([name, held]) => ({ name, ...held }))).toEqual(REGISTERS);

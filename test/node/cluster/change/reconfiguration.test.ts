@@ -16,7 +16,7 @@ const CHOICE: Choice = {
   number: 1,
   replicas: REPLICAS,
   seals: ['disk-of-n1', 'disk-of-n2', 'disk-of-n3'],
-  carryover: ['_epoch.1.part'],
+  transferredState: ['_epoch.1.part'],
   journals: REPLICAS.map((replica) => ({ ...replica, commit: 5 })),
 };
 const decisionOf = (value: Uint8Array) => ({ ...DECISION, proposal: { opId: 'op', value } });
@@ -119,7 +119,7 @@ describe('a request to seal', () => {
 });
 
 describe('a store enters the chosen epoch by itself', () => {
-  test('only once it has saved the carryover', async () => {
+  test('only once it has saved the transferred state', async () => {
     const { store, clock, around, learn } = world();
     around.isReadable = false;
     await learn(CHOICE);
@@ -138,7 +138,7 @@ describe('a store enters the chosen epoch by itself', () => {
     expect([store.identity.epoch, store.states]).toEqual([0, {}]);
   });
 
-  test('after the member has stopped proposing, voting and saying hello', async () => {
+  test('after the member has stopped proposing, voting and saying heartbeat', async () => {
     const { store, steps, parts, learn } = world();
     const enter = vi.spyOn(store, 'enter');
     await learn(CHOICE);
@@ -205,7 +205,7 @@ describe('a store that copies from a member of a later epoch', () => {
     expect([store.identity.epoch, store.states]).toEqual([1, { a: DECIDED }]);
   });
 
-  test('enters that epoch, whenever its read of an earlier carryover ends', async () => {
+  test('enters that epoch, whenever its read of an earlier transferred state ends', async () => {
     for (let ticks = 0; ticks < 20; ticks += 1) {
       const { store, donor, around, parts, learn, hearDonor } = world();
       const read = new Promise<(result: unknown) => void>((resolve) => {
@@ -234,7 +234,7 @@ describe('a store that copies from a member of a later epoch', () => {
 });
 
 describe('a sealed store that hears a donor', () => {
-  /** It has a vote on `a`, and one on the only part of the carryover. The donor has `b` too. */
+  /** It has a vote on `a`, and one on the only part of the transferred state. The donor has `b` too. */
   async function withVotedPart(choice = CHOICE) {
     const one = world();
     await one.store.put(VOTED, 'a');
@@ -246,7 +246,7 @@ describe('a sealed store that hears a donor', () => {
     return { ...one, held };
   }
 
-  test('enters with the carryover that it has voted on, and asks only how the epoch was chosen', async () => {
+  test('enters with the transferred state that it has voted on, and asks only how the epoch was chosen', async () => {
     const { store, donor, held, askToSeal, hearDonor } = await withVotedPart();
     await askToSeal(1);
     await hearDonor();
@@ -256,7 +256,7 @@ describe('a sealed store that hears a donor', () => {
 
   test.each([
     ['its seal did not count', { ...CHOICE, seals: CHOICE.seals.slice(1) }],
-    ['it lacks a part', { ...CHOICE, carryover: [...CHOICE.carryover, '_epoch.1.other'] }],
+    ['it lacks a part', { ...CHOICE, transferredState: [...CHOICE.transferredState, '_epoch.1.other'] }],
     ['the donor is an epoch further', { ...CHOICE, number: 2 }],
   ])('copies if %s', async (_, choice) => {
     const { held, askToSeal, hearDonor } = await withVotedPart(choice);
@@ -297,7 +297,7 @@ describe('a sealed store that hears a donor', () => {
 });
 
 describe('a cancelled step', () => {
-  /** The member is saving the carryover when it hears a donor, and its disk then fails. */
+  /** The member is saving the transferred state when it hears a donor, and its disk then fails. */
   async function withCancelledSave() {
     const one = world();
     const save = new Promise<(cause: Error) => void>((resolve) => {
@@ -323,7 +323,7 @@ describe('a cancelled step', () => {
     expect(failures).toEqual([]);
   });
 
-  test('stops reading the carryover, and leaves no timer', async () => {
+  test('stops reading the transferred state, and leaves no timer', async () => {
     const { clock, around, parts, learn, hearDonor } = world();
     around.isReadable = false;
     await learn(CHOICE);

@@ -77,7 +77,7 @@ test('a copy belongs to one store in one epoch', () => {
 
 test('the choice of the epoch counts only if the donor knows it to be decided', async () => {
   const { peer, donor, begin } = world();
-  const choice: Choice = { ...donor().epoch, seals: ['disk-of-n2'], carryover: [], journals: [] };
+  const choice: Choice = { ...donor().epoch, seals: ['disk-of-n2'], transferredState: [], journals: [] };
   const decided = decidedWith(encodeChoice(choice));
   expect(await begin().choice()).toBeUndefined();
   await peer.put({ ...decided, decided: false }, '_epoch.2');

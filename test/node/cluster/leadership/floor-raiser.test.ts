@@ -26,16 +26,16 @@ async function world() {
   const readings: Reading[] = [];
   const proposer = {
     floor: NO_BALLOT,
-    opensAt: undefined as Ballot | undefined,
+    fastProposesAt: undefined as Ballot | undefined,
     noteFloor: (floor: Ballot) => {
       proposer.floor = higherBallot(proposer.floor, floor);
     },
     newFloor: () => ballotOf(proposer.floor.round + 1, 'n2'),
-    openAt: (ballot: Ballot) => {
-      proposer.opensAt = ballot;
+    startFastPath: (ballot: Ballot) => {
+      proposer.fastProposesAt = ballot;
     },
-    stopOpening: () => {
-      proposer.opensAt = undefined;
+    stopFastPath: () => {
+      proposer.fastProposesAt = undefined;
     },
   };
   const floorRaiser = new FloorRaiser(context, {
@@ -117,16 +117,16 @@ describe('an acting leader raises the floor', () => {
   });
 });
 
-describe('an acting leader opens at its floor', () => {
+describe('an acting leader fast-proposes at its floor', () => {
   test('once it has read the journals of a majority that promised it, up to their ends', async () => {
     const { readings, proposer, report, finishReading } = await raising();
     report(FLOOR, 'n2');
     await finishReading();
     report(FLOOR, 'n2', 'n3');
-    expect([readings, proposer.opensAt]).toMatchObject([[{ member: 'n3', commit: 7 }], undefined]);
+    expect([readings, proposer.fastProposesAt]).toMatchObject([[{ member: 'n3', commit: 7 }], undefined]);
     await finishReading();
     report(FLOOR, 'n1');
-    expect([readings, proposer.opensAt]).toEqual([[], FLOOR]);
+    expect([readings, proposer.fastProposesAt]).toEqual([[], FLOOR]);
   });
 
   test('not for a member that has not promised it, or whose journal could not be read', async () => {
@@ -156,7 +156,7 @@ describe('an acting leader opens at its floor', () => {
     report(FLOOR, 'n2', 'n3');
     await finishReading();
     report(ballotOf(2, 'n1'), 'n1');
-    expect(proposer.opensAt).toBeUndefined();
+    expect(proposer.fastProposesAt).toBeUndefined();
   });
 });
 
@@ -168,11 +168,11 @@ test('a late report on an earlier request promises nothing, but shows a rival', 
   expect(state()).toBe('pausing');
 });
 
-test('a member that gives up the writes without an attempt leaves its openings alone', async () => {
+test('a member that gives up the writes without an attempt leaves its fast accepts alone', async () => {
   const { floorRaiser, proposer } = await world();
-  proposer.opensAt = ballotOf(0, 'n2');
+  proposer.fastProposesAt = ballotOf(0, 'n2');
   floorRaiser.onLeadership(false);
-  expect(proposer.opensAt).toEqual(ballotOf(0, 'n2'));
+  expect(proposer.fastProposesAt).toEqual(ballotOf(0, 'n2'));
 });
 
 test('a failure of the store while a journal is read stops the member', async () => {
@@ -192,5 +192,8 @@ test.each<[string, (made: Awaited<ReturnType<typeof world>>) => void]>([
   await made.finishReading();
   stop(made);
   await made.clock.pass(2 * heartbeatMs);
-  expect([made.proposer.opensAt, made.asked.map(({ isStopped }) => isStopped)]).toEqual([undefined, [true, true]]);
+  expect([made.proposer.fastProposesAt, made.asked.map(({ isStopped }) => isStopped)]).toEqual([
+    undefined,
+    [true, true],
+  ]);
 });

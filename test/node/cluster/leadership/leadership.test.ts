@@ -278,7 +278,7 @@ describe('whether the writes are looked after', () => {
 });
 
 describe('a member ahead that says that nobody looks after the writes', () => {
-  test('is gone at once: the one ahead of it is asked, and led in place of where nobody is there', () => {
+  test('is gone at once: the one ahead of it is asked, and replaced where nobody is there', () => {
     const { leadership, asks, asked, state } = alone('n3');
     leadership.start();
     const [first] = asks;

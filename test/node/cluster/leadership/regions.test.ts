@@ -14,32 +14,32 @@ function world(region: string | undefined) {
   const leadership = { takesWrites: false, isAvailable: true };
   const regions = new Regions(
     { ...context, transport: { ...context.transport, region }, takeRegionWrites: (one) => takes.push(one) },
-    { peers: { trusts: () => true }, leadership, proposer: { isOpening: true } },
+    { peers: { trusts: () => true }, leadership, proposer: { isFastPath: true } },
   );
   regions.start();
-  const answer = (member: string, theirs: string, isOpening = false) => {
-    const report = { region: theirs, isLeader: isOpening, isOpening };
+  const answer = (member: string, theirs: string, isFastPath = false) => {
+    const report = { region: theirs, isLeader: isFastPath, isFastPath };
     asked.findLast(({ to }) => to === member)?.answer({ type: 'region', sender: processOf(member), report });
   };
   return { regions, context, clock, asked, takes, leadership, answer };
 }
 
-test('a member takes its region once a majority answers, and passes to the one that opens', () => {
+test('a member takes its region once a majority answers, and passes to the one that fast-proposes', () => {
   const { regions, takes, answer } = world('north');
   answer('n2', 'west');
-  expect([takes, regions.opener]).toEqual([[true], undefined]);
+  expect([takes, regions.fastProposer]).toEqual([[true], undefined]);
   answer('n1', 'east', true);
-  expect([takes, regions.opener]).toEqual([[true], 'n1']);
+  expect([takes, regions.fastProposer]).toEqual([[true], 'n1']);
 });
 
-test('an opener that was given up counts again with its next answer', async () => {
+test('a fast proposer that was given up counts again with its next answer', async () => {
   const { regions, clock, takes, answer } = world('north');
   answer('n1', 'east', true);
   regions.giveUp('n1');
-  expect([takes, regions.opener]).toEqual([[true], undefined]);
+  expect([takes, regions.fastProposer]).toEqual([[true], undefined]);
   await clock.pass(heartbeatMs);
   answer('n1', 'east', true);
-  expect(regions.opener).toBe('n1');
+  expect(regions.fastProposer).toBe('n1');
 });
 
 describe('it leaves its region to the others', () => {
@@ -69,6 +69,6 @@ test('a member whose NATS cluster has no name asks only after it was asked', asy
   const answers: PeerMessage[] = [];
   regions.hear((answer) => answers.push(answer));
   await clock.pass(heartbeatMs);
-  expect(answers).toMatchObject([{ report: { region: null, isLeader: false, isOpening: false } }]);
+  expect(answers).toMatchObject([{ report: { region: null, isLeader: false, isFastPath: false } }]);
   expect(asked.map(({ to }) => to)).toEqual(['n1', 'n2']);
 });

@@ -120,7 +120,7 @@ test('a member that did not begin a list passes the barrier too', async () => {
     return (await page({ after: 'a' })).names;
   };
   expect(await continued(RULES)).toEqual(['b']);
-  // The planted mistake: the member's own journal is enough.
+  // The seeded bug: the member's own journal is enough.
   expect(await continued({ ...RULES, journalsToList: () => 1 })).toEqual([]);
 });
 
@@ -150,12 +150,12 @@ test('an abandoned write makes no list read a journal again, and is listed once 
 
 test('the barrier begins where the member has followed in the background, with the registers that were open', async () => {
   const { own, peer, state, page } = startWorld();
-  await save(peer, VOTED, 'open');
+  await save(peer, VOTED, 'fastAccept');
   await save(peer, DECIDED, 'followed', 'later');
   await save(own, DECIDED, 'followed');
-  state.follows = [{ storeId: processOf('n2').storeId, commit: 2, undecided: ['open'] }];
-  state.chosen.add('open');
-  expect((await page()).names).toEqual(['followed', 'later', 'open']);
+  state.follows = [{ storeId: processOf('n2').storeId, commit: 2, undecided: ['fastAccept'] }];
+  state.chosen.add('fastAccept');
+  expect((await page()).names).toEqual(['followed', 'later', 'fastAccept']);
   expect(state.pulled).toEqual([2]);
 });
 
@@ -204,7 +204,7 @@ test.each([
     return (await page()).code;
   };
   expect(await codeWith(RULES)).toBe(code);
-  // The planted mistake: every journal counts.
+  // The seeded bug: every journal counts.
   expect(await codeWith({ ...RULES, countsForList: () => true })).toBeUndefined();
 });
 

@@ -7,8 +7,8 @@ import { processOf, sessionOf } from '../../../support/member/process.ts';
 /** The announcement of a process of n2 that started with 5 commits, and has 9. */
 function presence(session: string, stage: Presence['stage'] = 'serving', storeId = 'disk-of-n2'): Presence {
   const sender = processOf('n2', { session, storeId, commits: 9 });
-  const hello = { credentials: { ...sender, commits: 5 }, members: [], enrolled: true, remembers: [] };
-  return { type: 'presence', sender, hello, stage };
+  const heartbeat = { credentials: { ...sender, commits: 5 }, members: [], enrolled: true, remembers: [] };
+  return { type: 'presence', sender, heartbeat, stage };
 }
 
 async function observer() {

@@ -67,7 +67,7 @@ describe('the bound on what waits', () => {
   });
 });
 
-describe('an opening whose answer nobody waits for', () => {
+describe('a fast accept whose answer nobody waits for', () => {
   test('is saved with the next request that somebody waits for, or else after a while', async () => {
     const { clock, saves, send, sendQuietly } = world();
     sendQuietly(accept('a'));

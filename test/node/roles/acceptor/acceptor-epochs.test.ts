@@ -33,14 +33,14 @@ describe('a seal', () => {
     expect([saves, replies]).toEqual([[], []]);
   });
 
-  test('leaves an opening unanswered, because silence about a write would accept it', async () => {
+  test('leaves a fast accept unanswered, because silence about a write would accept it', async () => {
     const { acceptor, disk } = world();
     disk.set('decided', state('1/n1/1', accepted('1/n1/1', 'v'), true));
     await acceptor.seal();
     const respond = vi.fn();
     const { ballot, proposal } = accepted('0/n1/1', 'v');
     const writes = ['a', 'decided'].map((name) => ({ name, proposal }));
-    acceptor.askOpening('n1', { ballot, number: 1, writes, chosen: [] }, respond);
+    acceptor.askFastAccept('n1', { ballot, number: 1, writes, chosen: [] }, respond);
     await settle();
     expect(respond).not.toHaveBeenCalled();
   });
@@ -54,12 +54,12 @@ test('an adopted state replaces the own vote', async () => {
   expect(saves[0]?.changes).toMatchObject([{ name: 'a', after: state('1/n1/1') }]);
 });
 
-test('a commit extends the part of the journal that has only openings, unless the store is sealed', async () => {
+test('a commit extends the part of the journal that has only fast accepts, unless the store is sealed', async () => {
   const { acceptor, store, saves } = world();
   const vote = accepted('0/n1/1', 'v');
   const open = (number: number) => {
     const writes = [{ name: `r${number}`, proposal: vote.proposal }];
-    acceptor.askOpening('n1', { ballot: vote.ballot, number, writes, chosen: [] }, () => undefined, true);
+    acceptor.askFastAccept('n1', { ballot: vote.ballot, number, writes, chosen: [] }, () => undefined, true);
   };
   const commit = async (requests: readonly Adopt[] = []) => {
     void acceptor.take(requests);

@@ -12,7 +12,7 @@ test.each<[string, Request[]]>([
   ['saving', [prepare('b')]],
 ])('a job that comes while replies leave is not forgotten when the machine goes on to %s', async (_, between) => {
   const { context, failures } = contextOf();
-  // Only openings are learned from, and none is asked here.
+  // Only fast accepts are learned from, and none is asked here.
   const acceptor = new Acceptor(context, {} as Learner);
   live(context, acceptor.child);
   const answered: string[] = [];

@@ -42,7 +42,7 @@ export function world({ queueMax = 100, bytesMax = 1_000, batchRequestsMax = 100
   const send = (...requests: Request[]) => {
     acceptor.ask({ from: 'n2', requests, respond: (answer) => replies.push([...answer]) });
   };
-  /** As an opening comes to an acceptor that need not answer at once. */
+  /** As a fast accept comes to an acceptor that need not answer at once. */
   const sendQuietly = (...requests: Request[]) => {
     acceptor.ask({ from: 'n2', requests, isDeferrable: true, respond: (answer) => replies.push([...answer]) });
   };

@@ -96,11 +96,11 @@ test('where the members are far, the next batch leaves after a short pause, and 
 });
 
 test.each([
-  { helloMs: 5, batches: 1 },
-  { helloMs: 60, batches: 25 },
-])('a first burst is $batches batches if a hello takes $helloMs ms', async ({ helloMs, batches }) => {
+  { heartbeatMs: 5, batches: 1 },
+  { heartbeatMs: 60, batches: 25 },
+])('a first burst is $batches batches if a heartbeat takes $heartbeatMs ms', async ({ heartbeatMs, batches }) => {
   const distance = new Distance(3, RULES.isFar);
-  distance.note('n2', helloMs);
+  distance.note('n2', heartbeatMs);
   const { clock, add, sizes } = world({ distance });
   await add(3_000);
   for (let ms = 0; ms < 200; ms += 1) await clock.pass(1);

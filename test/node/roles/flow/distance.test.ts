@@ -97,6 +97,6 @@ test('overlaps batches once the only near member is down, or has stopped answeri
   down.forget('near');
   expect(down.nextBatchAfterMs(80)).toBe(5);
   const deaf = withNearMember();
-  for (let hello = 0; hello < 6; hello += 1) deaf.note('far', 80);
+  for (let heartbeat = 0; heartbeat < 6; heartbeat += 1) deaf.note('far', 80);
   expect(deaf.nextBatchAfterMs(80)).toBe(5);
 });

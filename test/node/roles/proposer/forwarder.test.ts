@@ -12,7 +12,7 @@ import { accepted, proposal } from '../../../support/paxos.ts';
 const { phaseTimeoutMs } = DEFAULT_SETTINGS;
 const DECISION = accepted('0/n1/1', 'v');
 
-/** The tasks of n3, whose opener is n1. Its store, its proposer and the opener are the test. */
+/** The tasks of n3, whose fast proposer is n1. Its store, its proposer and the fast proposer are the test. */
 function world(settings: Partial<Settings> = {}) {
   const stored = new Map<string, RegisterState>();
   const { context, clock, store } = contextOf({
@@ -27,13 +27,13 @@ function world(settings: Partial<Settings> = {}) {
   const recorded: Decide[] = [];
   const passes: { to: string; names: string[]; reply: (...replies: Reply[]) => void; isStopped: boolean }[] = [];
   const results = new Map<string, TaskResult>();
-  const openers = {
-    opener: 'n1' as string | undefined,
+  const fastProposers = {
+    fastProposer: 'n1' as string | undefined,
     giveUp: (member: string) => void own.push(`without ${member}`),
   };
   const proposer = {
-    isOpening: false,
-    open: ({ name }: { name: string }) => void own.push(`open ${name}`),
+    isFastPath: false,
+    fastPropose: ({ name }: { name: string }) => void own.push(`open ${name}`),
     propose: ({ name, isDone }: { name: string; isDone: boolean }) => void (isDone || own.push(`propose ${name}`)),
   };
   const learn = (decides: readonly Decide[]) => {
@@ -41,7 +41,7 @@ function world(settings: Partial<Settings> = {}) {
   };
   const forwarder = new Forwarder(context, {
     proposer,
-    openers,
+    fastProposers,
     learner: { learn },
     messenger: {
       recordDecided: (decides) => void recorded.push(...decides),
@@ -61,25 +61,25 @@ function world(settings: Partial<Settings> = {}) {
   };
   const pass = (forMs: number) => clock.pass(forMs);
   const decide = (name: string) => tasks.onDecided(name, DECISION);
-  return { store, stored, tasks, own, recorded, passes, results, openers, proposer, begin, write, pass, decide };
+  return { store, stored, tasks, own, recorded, passes, results, fastProposers, proposer, begin, write, pass, decide };
 }
 
 describe("a write goes to the member's own proposer", () => {
-  test('if it knows no opener, opens itself, or writes a register of the system', async () => {
-    const { own, passes, openers, proposer, write } = world();
+  test('if it knows no fast proposer, fast-proposes itself, or writes a register of the system', async () => {
+    const { own, passes, fastProposers, proposer, write } = world();
     await write('_retired.1');
-    proposer.isOpening = true;
+    proposer.isFastPath = true;
     await write('a');
-    proposer.isOpening = false;
-    openers.opener = undefined;
+    proposer.isFastPath = false;
+    fastProposers.fastProposer = undefined;
     await write('b');
     expect([own, passes]).toEqual([['open _retired.1', 'open a', 'open b'], []]);
   });
 
   test.each(['the opener is lost', 'the store is sealed'])('if %s while it waits', async (what) => {
-    const { store, own, passes, openers, begin, write } = world();
+    const { store, own, passes, fastProposers, begin, write } = world();
     begin('a');
-    if (what === 'the opener is lost') openers.opener = undefined;
+    if (what === 'the opener is lost') fastProposers.fastProposer = undefined;
     else void store.seal();
     await write();
     expect([own, passes]).toEqual([['propose a'], []]);
@@ -111,7 +111,7 @@ test('a passed write counts as proposed, so it is never refused', async () => {
   expect(results.get('a')).toEqual({ type: 'timeout', isProposed: true });
 });
 
-test('a pass ends when its writes are decided, without an answer of the opener', async () => {
+test('a pass ends when its writes are decided, without an answer of the fast proposer', async () => {
   const { passes, own, write, pass, decide } = world();
   await write('a', 'b');
   decide('a');
@@ -121,7 +121,7 @@ test('a pass ends when its writes are decided, without an answer of the opener',
   expect([passes[0]?.isStopped, own]).toEqual([true, []]);
 });
 
-test("the opener's decisions are learned and saved, and what it declines is proposed", async () => {
+test("the fast proposer's decisions are learned and saved, and what it declines is proposed", async () => {
   const { passes, results, recorded, own, write } = world();
   await write('a', 'b');
   passes[0]?.reply({ type: 'decided', name: 'a', decision: DECISION }, { type: 'retired', name: 'b' });
@@ -137,7 +137,7 @@ test("the opener's decisions are learned and saved, and what it declines is prop
 });
 
 describe('after a phase timeout', () => {
-  test('the writes of a silent opener are proposed', async () => {
+  test('the writes of a silent fast proposer are proposed', async () => {
     const { own, write, pass } = world();
     await write('a');
     await pass(phaseTimeoutMs - 1);
@@ -158,7 +158,7 @@ describe('after a phase timeout', () => {
     expect(own).toEqual(['without n1', 'propose a']);
   });
 
-  test('a pass that later ones have overtaken was lost, and the opener is kept', async () => {
+  test('a pass that later ones have overtaken was lost, and the fast proposer is kept', async () => {
     const { own, write, pass, decide } = world();
     await write('a');
     await write('b');
@@ -180,14 +180,14 @@ describe('after a phase timeout', () => {
     expect(own).toEqual(['propose a']);
   });
 
-  test('an opener is given up if its writes time out first, as between very distant regions', async () => {
+  test('a fast proposer is given up if its writes time out first, as between very distant regions', async () => {
     const { own, write, pass } = world({ operationTimeoutMs: phaseTimeoutMs / 2 });
     await write('a');
     await pass(phaseTimeoutMs);
     expect(own).toEqual(['without n1']);
   });
 
-  test('writes that have timed out do not make an opener look busy', async () => {
+  test('writes that have timed out do not make a fast proposer look busy', async () => {
     const { own, results, write, pass, decide } = world({ operationTimeoutMs: 1.5 * phaseTimeoutMs });
     await write('a', 'b');
     await pass(phaseTimeoutMs / 2);

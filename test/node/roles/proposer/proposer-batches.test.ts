@@ -3,25 +3,25 @@ import { settled } from '../../../support/member/manual-clock.ts';
 import { state } from '../../../support/paxos.ts';
 import { world } from './proposer-world.ts';
 
-test('a member without a ballot for openings starts a round without asking its store', async () => {
-  const { proposer, task, open, loads, prepared } = world({ self: 'n2' });
-  proposer.stopOpening();
-  await open(task('a'));
+test('a member without a ballot for fast accepts starts a round without asking its store', async () => {
+  const { proposer, task, fastPropose, loads, prepared } = world({ self: 'n2' });
+  proposer.stopFastPath();
+  await fastPropose(task('a'));
   expect([loads, prepared()]).toEqual([[], ['a']]);
 });
 
-test('a write that was queued for an opening takes both phases if the member has stopped opening', async () => {
-  const { proposer, task, open, prepared, failures } = world();
-  proposer.open(task('a'));
-  proposer.stopOpening();
-  await open();
+test('a write that was queued for a fast accept takes both phases if the member has stopped fast accept', async () => {
+  const { proposer, task, fastPropose, prepared, failures } = world();
+  proposer.fastPropose(task('a'));
+  proposer.stopFastPath();
+  await fastPropose();
   expect([prepared(), failures]).toEqual([['a'], []]);
 });
 
 test('a batch in which nothing is left to propose sends nothing', async () => {
-  const { proposer, task, open, stored, asked, rounds, failures } = world();
+  const { proposer, task, fastPropose, stored, asked, rounds, failures } = world();
   stored.set('a', state('1/n2/1'));
-  await open(task('a'));
+  await fastPropose(task('a'));
   const gone = task('b');
   proposer.propose(gone);
   gone.isDone = true;
@@ -29,13 +29,13 @@ test('a batch in which nothing is left to propose sends nothing', async () => {
   expect([asked, rounds.length, failures]).toEqual([[], 1, []]);
 });
 
-test('the name of an opening is kept in memory only until the store has the own vote', async () => {
-  const { task, open, choose, opened } = world();
-  await open(task('a'));
+test('the name of a fast accept is kept in memory only until the store has the own vote', async () => {
+  const { task, fastPropose, choose, fastAccepted } = world();
+  await fastPropose(task('a'));
   await choose();
-  // This store never shows a vote, so only the memory could prevent a second opening.
-  await open(task('a'));
-  expect(opened()).toEqual([['a'], ['a']]);
+  // This store never shows a vote, so only the memory could prevent a second fast accept.
+  await fastPropose(task('a'));
+  expect(fastAccepted()).toEqual([['a'], ['a']]);
 });
 
 test('a round ignores a reply about a register that is not in its batch, and reports no retired name', async () => {
@@ -48,10 +48,10 @@ test('a round ignores a reply about a register that is not in its batch, and rep
   expect(events).toEqual([{ type: 'proposed', isOpening: false, outcomes: [] }]);
 });
 
-test('an opening counts its votes however late, while no quorum answers a sentinel', async () => {
-  const { task, open, choose, clock, answering, learned, wentOn } = world();
+test('a fast accept counts its votes however late, while no quorum answers a sentinel', async () => {
+  const { task, fastPropose, choose, clock, answering, learned, wentOn } = world();
   answering.delete('n1');
-  await open(task('a'));
+  await fastPropose(task('a'));
   await clock.pass(20_000);
   await choose();
   expect([learned, wentOn]).toEqual([['a'], []]);
@@ -69,11 +69,11 @@ test('a round waits for a majority that is slow, and not for one that is down', 
 });
 
 test('phases that wait together share their sentinels', async () => {
-  const { task, open, clock, answering, messenger } = world();
+  const { task, fastPropose, clock, answering, messenger } = world();
   answering.clear();
-  await open(task('a'));
+  await fastPropose(task('a'));
   await clock.pass(50);
-  await open(task('b'));
+  await fastPropose(task('b'));
   await clock.pass(2_000);
   expect(messenger.sentinels.sent).toBe(10);
 });

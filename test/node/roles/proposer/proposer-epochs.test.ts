@@ -3,46 +3,46 @@ import { settled } from '../../../support/member/manual-clock.ts';
 import { world } from './proposer-world.ts';
 
 test('registers of the system take both phases, even at the home', async () => {
-  const { task, open, opened, prepared } = world();
-  await open(task('_epoch.1'), task('_retired.1'));
-  expect([opened(), prepared()]).toEqual([[], ['_epoch.1', '_retired.1']]);
+  const { task, fastPropose, fastAccepted, prepared } = world();
+  await fastPropose(task('_epoch.1'), task('_retired.1'));
+  expect([fastAccepted(), prepared()]).toEqual([[], ['_epoch.1', '_retired.1']]);
 });
 
-test('a name that was retired during the load is not opened: its register may be erased', async () => {
-  const { proposer, store, task, loads, opened, prepared, wentOn } = world();
-  proposer.open(task('a'));
+test('a name that was retired during the load is not fast-proposed: its register may be erased', async () => {
+  const { proposer, store, task, loads, fastAccepted, prepared, wentOn } = world();
+  proposer.fastPropose(task('a'));
   await settled();
   store.retired.apply([{ kind: 'name', name: 'a' }]);
   loads[0]?.finish();
   await settled();
-  expect([opened(), prepared(), wentOn]).toEqual([[], [], [{ phase: 'retired', name: 'a' }]]);
+  expect([fastAccepted(), prepared(), wentOn]).toEqual([[], [], [{ phase: 'retired', name: 'a' }]]);
 });
 
 describe('a sealed member', () => {
   test('proposes registers of epochs only', async () => {
-    const { proposer, store, task, open, loads, prepared } = world();
+    const { proposer, store, task, fastPropose, loads, prepared } = world();
     await store.seal();
     proposer.propose(task('a'));
-    await open(task('b'), task('_epoch.1'));
+    await fastPropose(task('b'), task('_epoch.1'));
     expect([loads, prepared()]).toEqual([[], ['_epoch.1']]);
   });
 
-  test('opens nothing that it had begun to load', async () => {
-    const { proposer, store, task, loads, opened, failures } = world();
-    proposer.open(task('a'));
+  test('fast-proposes nothing that it had begun to load', async () => {
+    const { proposer, store, task, loads, fastAccepted, failures } = world();
+    proposer.fastPropose(task('a'));
     await settled();
     await store.seal();
     loads[0]?.finish();
     await settled();
-    expect([opened(), failures]).toEqual([[], []]);
+    expect([fastAccepted(), failures]).toEqual([[], []]);
   });
 });
 
-test('a proposer that has stopped neither opens nor starts a round', async () => {
-  const { proposer, task, open, opened, prepared } = world();
+test('a proposer that has stopped neither fast-proposes nor starts a round', async () => {
+  const { proposer, task, fastPropose, fastAccepted, prepared } = world();
   proposer.stop();
-  await open(task('a'));
-  proposer.openAt({ round: 1, member: 'n1', incarnation: 1 });
-  await open(task('b'));
-  expect([opened(), prepared()]).toEqual([[], []]);
+  await fastPropose(task('a'));
+  proposer.startFastPath({ round: 1, member: 'n1', incarnation: 1 });
+  await fastPropose(task('b'));
+  expect([fastAccepted(), prepared()]).toEqual([[], []]);
 });

@@ -17,14 +17,14 @@ function world() {
   const actor = createActor(proposerMachine, { clock, input: { worker: only } }).start();
   only.child.attach(actor);
   /** Begins a batch. @returns what tells its worker of its verdicts. */
-  const begin = (name: string, { isOpening = false, isBound = true } = {}) => {
+  const begin = (name: string, { isFastPath = false, isBound = true } = {}) => {
     const worker = free.pop();
     if (worker === undefined) throw new Error('no worker is free');
     const work: ProposerWork = {
       pauseMs: 400,
       shouldGiveUp: true,
       sendSentinel: () => log.push(`sentinel ${name}`),
-      isOpening,
+      isFastPath,
       isBound,
       prepare: () => log.push(`prepare ${name}`),
       accept: () => log.push(`accept ${name}`),
@@ -52,7 +52,7 @@ test('a batch is the textbook: prepare, accept, report', () => {
 
 test('a batch of round 0 starts in accepting', () => {
   const { log, begin, state } = world();
-  begin('a', { isOpening: true });
+  begin('a', { isFastPath: true });
   expect(state()).toBe('accepting');
   expect(log).toEqual(['accept a']);
 });
@@ -89,7 +89,7 @@ test('promises that come after phase 1 timed out do not end phase 2', () => {
 
 test('a worker that has ended is used again, and late verdicts of its earlier batch count for nothing', () => {
   const { log, begin, state } = world();
-  const late = begin('a', { isOpening: true });
+  const late = begin('a', { isFastPath: true });
   late('ACCEPTED');
   const tell = begin('b');
   late('PROMISED');

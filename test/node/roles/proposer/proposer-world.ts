@@ -3,7 +3,7 @@ import type { Messenger } from '../../../../src/node/roles/messenger.ts';
 import { Proposer } from '../../../../src/node/roles/proposer/proposer.ts';
 import { Task, type Undecided } from '../../../../src/node/roles/proposer/task.ts';
 import { NO_BALLOT } from '../../../../src/protocol/ballot.ts';
-import type { Decide, Opened, Opening, Reply, Request } from '../../../../src/protocol/messages.ts';
+import type { Decide, FastAccept, FastAccepted, Reply, Request } from '../../../../src/protocol/messages.ts';
 import type { RegisterState } from '../../../../src/protocol/register.ts';
 import { contextOf } from '../../../support/member/context.ts';
 import { settled } from '../../../support/member/manual-clock.ts';
@@ -11,10 +11,10 @@ import { answeredSentinels } from '../../../support/member/sentinels.ts';
 import { proposal } from '../../../support/paxos.ts';
 
 interface Asked {
-  readonly opening: Opening;
+  readonly fastAccept: FastAccept;
   /** Who is to answer at once. */
   readonly awaited: readonly string[];
-  readonly hear: (from: string, refusals?: Opened['refusals'], number?: number) => void;
+  readonly hear: (from: string, refusals?: FastAccepted['refusals'], number?: number) => void;
   readonly save: () => void;
   isStopped: boolean;
 }
@@ -54,11 +54,11 @@ export function world({ self = 'n1', batchBytesMax = 10_000, settings = {} } = {
   const messenger = {
     sentinels,
     hearsMajority: true as boolean,
-    askOpening: (opening, awaited, onOpened, onSaved) => {
-      const hear: Asked['hear'] = (from, refusals = [], number = opening.number) => {
-        if (!one.isStopped) onOpened(from, { number, refusals });
+    askFastAccept: (fastAccept, awaited, onFastAccepted, onSaved) => {
+      const hear: Asked['hear'] = (from, refusals = [], number = fastAccept.number) => {
+        if (!one.isStopped) onFastAccepted(from, { number, refusals });
       };
-      const one: Asked = { opening, awaited, hear, save: onSaved, isStopped: false };
+      const one: Asked = { fastAccept, awaited, hear, save: onSaved, isStopped: false };
       asked.push(one);
       return () => {
         one.isStopped = true;
@@ -71,7 +71,7 @@ export function world({ self = 'n1', batchBytesMax = 10_000, settings = {} } = {
         one.isStopped = true;
       };
     },
-    sendChosenNotice: (opening) => news.push(opening.chosen),
+    sendChosenNotice: (fastAccept) => news.push(fastAccept.chosen),
     broadcastDecided: (decides) => told.push(...namesOf(decides)),
     recordDecided: (decides) => noted.push(...namesOf(decides)),
   } satisfies Partial<Messenger>;
@@ -94,15 +94,15 @@ export function world({ self = 'n1', batchBytesMax = 10_000, settings = {} } = {
     tasks.push(made);
     return made;
   };
-  /** Opens tasks, and lets the store answer. */
-  const open = async (...some: Task[]) => {
-    for (const one of some) proposer.open(one);
+  /** Fast-proposes tasks, and lets the store answer. */
+  const fastPropose = async (...some: Task[]) => {
+    for (const one of some) proposer.fastPropose(one);
     await settled();
     loads.at(-1)?.finish();
     await settled();
   };
-  const opened = () => asked.map(({ opening }) => opening.writes.map(({ name }) => name));
-  /** A majority with the home accepts the latest opening. */
+  const fastAccepted = () => asked.map(({ fastAccept }) => fastAccept.writes.map(({ name }) => name));
+  /** A majority with the home accepts the latest fast accept. */
   const choose = async () => {
     asked.at(-1)?.save();
     for (const member of ['n1', 'n2']) asked.at(-1)?.hear(member);
@@ -129,6 +129,6 @@ export function world({ self = 'n1', batchBytesMax = 10_000, settings = {} } = {
       events,
       failures,
     },
-    ...{ task, open, opened, choose, prepared, messenger, answering },
+    ...{ task, fastPropose, fastAccepted, choose, prepared, messenger, answering },
   };
 }

@@ -14,11 +14,11 @@ const EMPTY: Undecided = { phase: 'empty', name: 'r', ballot: ballotOf(1, 'n3') 
 
 /** The tasks of one member, whose proposer is the test. */
 function world({ isHome = false, random = 0.5 } = {}) {
-  const opened: Task[] = [];
+  const fastAccepted: Task[] = [];
   const inRounds: Task[] = [];
   const { context, clock } = contextOf({ self: 'n3', random: () => random });
   const proposer = {
-    open: (task: Task) => (isHome ? opened : inRounds).push(task),
+    fastPropose: (task: Task) => (isHome ? fastAccepted : inRounds).push(task),
     propose: (task: Task) => task.isDone || inRounds.push(task),
   };
   const tasks = new Tasks(context, proposer as unknown as Proposer);
@@ -36,7 +36,7 @@ function world({ isHome = false, random = 0.5 } = {}) {
   };
   const finish = (who: string, name = 'r') => tasks.finish(name, settle(who));
   const write = (who: string, name = 'r') => tasks.write(name, proposal(who), settle(who));
-  return { tasks, clock, opened, inRounds, begin, endings, settle, finish, write };
+  return { tasks, clock, fastAccepted, inRounds, begin, endings, settle, finish, write };
 }
 
 function beaten(highest: Ballot, at = ballotOf(1, 'n3')): Undecided {
@@ -49,17 +49,17 @@ function decisionOf(text: string): Decision {
 
 describe('a write', () => {
   test('is handed to the proposer once for all who write the register', () => {
-    const { opened, inRounds, write, finish } = world({ isHome: true });
+    const { fastAccepted, inRounds, write, finish } = world({ isHome: true });
     write('a');
     write('b');
     finish('reader');
-    expect([opened.length, inRounds.length]).toEqual([1, 0]);
+    expect([fastAccepted.length, inRounds.length]).toEqual([1, 0]);
   });
 
   test('that waited in vain is told whether anything had left; what had not never does', async () => {
-    const { opened, write, endings, clock } = world({ isHome: true });
+    const { fastAccepted, write, endings, clock } = world({ isHome: true });
     write('a', 'left');
-    for (const task of opened) task.isProposed = true;
+    for (const task of fastAccepted) task.isProposed = true;
     write('b', 'waiting');
     await clock.pass(operationTimeoutMs - 1);
     write('c', 'waiting');
@@ -68,7 +68,7 @@ describe('a write', () => {
       a: [{ type: 'timeout', isProposed: true }],
       b: [{ type: 'timeout', isProposed: false }],
     });
-    expect(opened.map((task) => [task.name, task.isDone, task.proposal])).toEqual([
+    expect(fastAccepted.map((task) => [task.name, task.isDone, task.proposal])).toEqual([
       ['left', true, null],
       ['waiting', false, proposal('c')],
     ]);
@@ -76,9 +76,9 @@ describe('a write', () => {
 });
 
 test('a read wants its register finished in rounds, at the home too', () => {
-  const { opened, inRounds, finish } = world({ isHome: true });
+  const { fastAccepted, inRounds, finish } = world({ isHome: true });
   finish('reader');
-  expect([opened.length, inRounds.length]).toEqual([0, 1]);
+  expect([fastAccepted.length, inRounds.length]).toEqual([0, 1]);
 });
 
 describe('a round that found nothing', () => {

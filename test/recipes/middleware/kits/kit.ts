@@ -56,7 +56,7 @@ export const deadlinesOf = <Made>(make: (status: number) => Made): Record<string
 /** A way in which a handler ends. */
 export interface Ending<End = unknown> {
   readonly end: End;
-  /** The status by which `releaseOn` judges it, if it is an error. */
+  /** The status by which `releaseOn` checks it, if it is an error. */
   readonly error?: number;
   /** Whether it responds from a callback that has lost its async context. */
   readonly usesPool?: boolean;

@@ -22,7 +22,7 @@ const HABITS: readonly Habits[] = [
 /** Once faults have stopped, members complete the stream and readers reach its end within this time. */
 const CAUGHT_UP_WITHIN_MS = 90_000;
 
-/** Readers of every kind on the stream of decisions, and their judge. */
+/** Readers of every kind on the stream of decisions, and their checker. */
 export class Readers {
   readonly #all: readonly Reader[];
   readonly #recorder: Recorder;
@@ -51,7 +51,7 @@ export class Readers {
    * Lets them catch up, stops them, and flags what went wrong. Call it once every register was read back.
    * @param mayForget whether JetStream may have lost the acknowledgements of a consumer, as a killed server does.
    */
-  async judge(mayForget: boolean): Promise<void> {
+  async check(mayForget: boolean): Promise<void> {
     for (const reader of this.#all) reader.isInHurry = true;
     const owed = new Map(this.#all.map((reader) => [reader, this.#owedTo(reader)]));
     const missedBy = (reader: Reader) => {

@@ -44,7 +44,7 @@ export interface NatsOptions {
   readonly regions?: Regions | undefined;
   /** Whether a queue group gives a message to a far subscriber besides the near one, as old hubs of leaf nodes do. */
   readonly duplicates?: boolean;
-  /** Changes the subscribers of a message before queue groups are applied. For planted mistakes. */
+  /** Changes the subscribers of a message before queue groups are applied. For seeded bugs. */
   readonly route?: ((subject: string, subscribers: readonly Subscriber[]) => readonly Subscriber[]) | undefined;
 }
 

@@ -5,7 +5,7 @@ import { Announcer } from '../../../../../src/node/roles/announcer/announcer.ts'
 import { Sequencer } from '../../../../../src/node/roles/announcer/sequencer.ts';
 import { sample } from '../../../../support/long.ts';
 import { explainService } from '../command.ts';
-import { ENDS, IS_WATCHED } from './operation-judge.ts';
+import { ENDS, IS_WATCHED } from './operation-checker.ts';
 import { IS_ANNOUNCED, quietRun, quietRuns } from './quiet-runs.ts';
 import { diskFaults, linkFaults, messageFaults, reconnectBesideCut, reset } from './single-faults.ts';
 
@@ -75,7 +75,7 @@ const CONTROLS = [
     fault: reset('n1'),
     // Few seeds have an announcement on its way at the reset.
     seed: 31,
-    mistake: 'an opener that trusts what it sent before a reconnect',
+    mistake: 'a fast proposer that trusts what it sent before a reconnect',
     plant: () => vi.spyOn(Announcer.prototype, 'onReconnect').mockReturnValue(),
     property: IS_ANNOUNCED,
   },
@@ -87,7 +87,7 @@ const CONTROLS = [
   },
 ];
 
-test.each(sample(CONTROLS, 2))('if $fault.name, the judge finds nothing but $mistake', async (control) => {
+test.each(sample(CONTROLS, 2))('if $fault.name, the checker finds nothing but $mistake', async (control) => {
   const { fault, occasion, seed = 1, hasRegions = true, plant, property } = control;
   assert(fault !== undefined);
   expect([...explainService(await quietRun(seed, hasRegions, fault, occasion))]).toEqual([]);

@@ -3,7 +3,7 @@ import { sleep, until } from '../clients/sleep.ts';
 import { type ServiceRun, simulateService } from '../run.ts';
 import type { Scene } from '../scenes.ts';
 import type { ServiceWorld } from '../service-world.ts';
-import { type Terms, WATCHED_WITHIN_MS } from './operation-judge.ts';
+import { type Terms, WATCHED_WITHIN_MS } from './operation-checker.ts';
 import {
   CUT_MS,
   crash,
@@ -119,8 +119,8 @@ function sceneOf(occasion: Occasion, fault: SingleFault): Scene {
     if (!(await until(() => struckMs !== undefined, 5_000))) recorder.flag('the fault strikes', fault.name);
     world.nats.delaysOf = undefined;
     if (fault.name === NO_FAULT) await world.heal();
-    await judge(world, traffic, termsOf(world, occasion, fault, struckMs));
-    if (fault.name === NO_FAULT && occasion === 'in steady traffic') await judgeCalm(world, traffic);
+    await check(world, traffic, termsOf(world, occasion, fault, struckMs));
+    if (fault.name === NO_FAULT && occasion === 'in steady traffic') await checkCalm(world, traffic);
   };
 }
 
@@ -136,15 +136,15 @@ function termsOf({ regions }: ServiceWorld, occasion: Occasion, fault: SingleFau
   };
 }
 
-async function judge({ nats, recorder }: ServiceWorld, traffic: Traffic, terms: Terms): Promise<void> {
+async function check({ nats, recorder }: ServiceWorld, traffic: Traffic, terms: Terms): Promise<void> {
   const begun = traffic.clients.flatMap(({ operations }) => operations);
-  await traffic.judge(terms);
+  await traffic.check(terms);
   const unannounced = () => begun.filter(({ name, hasWon }) => hasWon && !nats.announcements.has(name));
   await until(() => unannounced().length === 0, WATCHED_WITHIN_MS);
   for (const { name } of unannounced()) recorder.flag(IS_ANNOUNCED, 'no member did', name);
 }
 
-async function judgeCalm({ nats, recorder }: ServiceWorld, { clients }: Traffic): Promise<void> {
+async function checkCalm({ nats, recorder }: ServiceWorld, { clients }: Traffic): Promise<void> {
   const property = 'without faults, each decision is announced once and there is no gap';
   await sleep(WATCHED_WITHIN_MS);
   for (const [name, ballots] of nats.announcements) {

@@ -27,7 +27,7 @@ export const CUT_MS = 12_000;
 
 const codec = new PeerCodec();
 
-/** Returns the kind of a message, such as `open` or `answer: opened`. */
+/** Returns the kind of a message, such as `fastAccept` or `reply: promised`. */
 export function kindOf({ subject, bytes, headerBytes }: Published): string {
   if (subject.startsWith('register.')) return /write|read|decided/.exec(subject)?.[0] ?? subject;
   if (subject.startsWith('_register.@.queue.')) return 'check of queue groups';
@@ -36,7 +36,9 @@ export function kindOf({ subject, bytes, headerBytes }: Published): string {
   const message = codec.decode(bytes.subarray(headerBytes));
   if (message.type === 'requests') return message.requests[0]?.type ?? 'requests';
   if (message.type === 'replies') return `reply: ${message.replies[0]?.type ?? 'declined'}`;
-  return message.type === 'open' && message.opening.writes.length === 0 ? 'notice of chosen openings' : message.type;
+  return message.type === 'fastAccept' && message.fastAccept.writes.length === 0
+    ? 'notice of chosen openings'
+    : message.type;
 }
 
 /** Returns the faults that strike the next message of a kind, at one of its recipients or at all. */
@@ -133,11 +135,11 @@ export function reconnectBesideCut(): SingleFault {
   return { name: 'the members reconnect while a link is cut', endsWithinMs: SLOW_MS, arm };
 }
 
-/** Strikes when the next vote on an opening is on its way, so that the write is chosen and its opener does not know it. */
+/** Strikes when the next vote on a fast accept is on its way, so that the write is chosen and its fast proposer does not know it. */
 function duringWrite(strike: (world: ServiceWorld) => void): SingleFault['arm'] {
   return (world, onStruck) => {
     const voted = new Promise<void>((resolve) => {
-      world.nats.delaysOf = (message) => void (kindOf(message) === 'opened' && resolve());
+      world.nats.delaysOf = (message) => void (kindOf(message) === 'fastAccepted' && resolve());
     });
     void voted.then(() => {
       world.nats.delaysOf = undefined;

@@ -1,12 +1,12 @@
 import { sleep } from '../clients/sleep.ts';
 import type { ServiceWorld } from '../service-world.ts';
-import { judgeOperations, type Terms } from './operation-judge.ts';
+import { checkOperations, type Terms } from './operation-checker.ts';
 import { SteadyClient } from './steady-client.ts';
 
 export interface Traffic {
   readonly clients: readonly SteadyClient[];
-  /** Judges the operations so far, and then stops the traffic. */
-  judge(terms: Terms): Promise<void>;
+  /** Checks the operations so far, and then stops the traffic. */
+  check(terms: Terms): Promise<void>;
 }
 
 /**
@@ -32,9 +32,9 @@ export async function startTraffic(
     ),
   );
   const clients = started.map(({ client }) => client);
-  const judge = async (terms: Terms) => {
-    recorder.violations.push(...(await judgeOperations(clients, terms)));
+  const check = async (terms: Terms) => {
+    recorder.violations.push(...(await checkOperations(clients, terms)));
     for (const { client, process } of started) process.enter(() => client.stop());
   };
-  return { clients, judge };
+  return { clients, check };
 }
