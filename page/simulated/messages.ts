@@ -12,9 +12,9 @@ export class Wording {
     switch (message.type) {
       case 'requests':
       case 'replies':
-      case 'fastAccept':
+      case 'fast-accept':
         return this.#describerOf(message.sender.member).describe(message);
-      case 'fastAccepted':
+      case 'fast-accepted':
         return this.#describerOf(to).describe(message);
       case 'refusal':
         return [{ type: 'refusal', fields: { refusal: message.refusal } }];

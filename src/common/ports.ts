@@ -22,14 +22,14 @@ export type PeerMessage =
   | { readonly type: 'replies'; readonly sender: Credentials; readonly replies: readonly Reply[] }
   /** `awaited` lists the members that should answer at once; all members if empty. The others may answer later. */
   | {
-      readonly type: 'fastAccept';
+      readonly type: 'fast-accept';
       readonly sender: Credentials;
       readonly fastAccept: FastAccept;
       readonly awaited: readonly MemberId[];
       /** The members that count the votes too, if any: see `protocol/passing.ts`. */
       readonly forwarders?: readonly MemberId[] | undefined;
     }
-  | { readonly type: 'fastAccepted'; readonly sender: Credentials; readonly fastAccepted: FastAccepted }
+  | { readonly type: 'fast-accepted'; readonly sender: Credentials; readonly fastAccepted: FastAccepted }
   /** Asks the member that fast-proposes to carry out writes. `replies` answer it: see `takePassedWrites`. */
   | { readonly type: 'pass'; readonly sender: Credentials; readonly writes: readonly Write[] }
   /** Gives a forwarder the sender's answer to the fast accept with this ballot. It is on disk. */

@@ -19,7 +19,7 @@ import type { Messenger } from './roles/messenger.ts';
 import { takePassedWrites } from './roles/passed-writes.ts';
 import type { Requests } from './roles/requests.ts';
 
-type ForVoter = Extract<PeerMessage, { type: 'requests' | 'fastAccept' | 'pass' | 'raise' | 'seal' }>;
+type ForVoter = Extract<PeerMessage, { type: 'requests' | 'fast-accept' | 'pass' | 'raise' | 'seal' }>;
 
 /** The parts of a member that receive messages. */
 export interface RouterParts {
@@ -59,7 +59,7 @@ export class Router {
         peers.onHeartbeat(message, respond);
         return;
       case 'requests':
-      case 'fastAccept':
+      case 'fast-accept':
       case 'pass':
       case 'raise':
       case 'seal':
@@ -82,7 +82,7 @@ export class Router {
       case 'moved':
       case 'sealed':
       case 'pulled':
-      case 'fastAccepted':
+      case 'fast-accepted':
       case 'replies':
       case 'welcome':
       case 'refusal':
@@ -103,7 +103,7 @@ export class Router {
   }
 
   #answerAsVoter(message: ForVoter, respond: Respond): void {
-    if (message.type === 'fastAccept') this.#onFastAccept(message, respond);
+    if (message.type === 'fast-accept') this.#onFastAccept(message, respond);
     else if (message.type === 'requests') this.#onRequests(message.sender.member, message.requests, respond);
     else if (message.type === 'pass') this.#onPass(message, respond);
     else if (message.type === 'raise') this.#onRaise(message, respond);
@@ -138,7 +138,7 @@ export class Router {
   }
 
   #onFastAccept(
-    { sender, fastAccept, awaited, forwarders }: Extract<PeerMessage, { type: 'fastAccept' }>,
+    { sender, fastAccept, awaited, forwarders }: Extract<PeerMessage, { type: 'fast-accept' }>,
     respond: Respond,
   ): void {
     const { acceptor, learner, messenger } = this.#parts;
@@ -152,7 +152,7 @@ export class Router {
     if (fastAccept.writes.length === 0) return;
     const answer = (fastAccepted: FastAccepted) => {
       const fitting = fittingFastAccepted(fastAccepted, fastAccept.ballot, batchBytesMaxOf(settings, transport));
-      respond({ type: 'fastAccepted', sender: this.#context.credentials(), fastAccepted: fitting });
+      respond({ type: 'fast-accepted', sender: this.#context.credentials(), fastAccepted: fitting });
       if (forwarders === undefined) return;
       messenger.shareVote(fastAccept, fastAccepted, forwarders);
       if (forwarders.includes(self)) learner.onVote(fastAccept.ballot, self, fastAccepted);

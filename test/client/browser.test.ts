@@ -30,7 +30,8 @@ afterAll(() => world.close());
 test('the client bundles for a browser, with nothing of Node, of NATS or of members', () => {
   // What is of Node could not have been bundled.
   const foreign = sources.filter(
-    (source) => !/^src\/(client|contract|nats-libraries|protocol|timing)\/|^src\/\w+\.ts$/.test(source),
+    (source) =>
+      !/^src\/(client|protocol|common\/(contract|nats-libraries|timing))\/|^src\/(common\/)?[\w-]+\.ts$/.test(source),
   );
   expect(foreign).toEqual([expect.stringMatching(/^node_modules\/lru-cache\/dist\/esm\/browser\//)]);
 });

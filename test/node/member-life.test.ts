@@ -10,7 +10,7 @@ import { world } from './member-world.ts';
 const { lingerMs, drainTimeoutMs } = DEFAULT_SETTINGS;
 const WRITES = [{ name: 'r', proposal: proposal('v') }];
 const FAST_ACCEPT: FastAccept = { ballot: ballotOf(0, 'n1', 3), number: 1, writes: WRITES, chosen: [] };
-const OPEN: PeerMessage = { type: 'fastAccept', sender: processOf('n1'), fastAccept: FAST_ACCEPT, awaited: [] };
+const OPEN: PeerMessage = { type: 'fast-accept', sender: processOf('n1'), fastAccept: FAST_ACCEPT, awaited: [] };
 const PREPARE: PeerMessage = {
   type: 'requests',
   sender: processOf('n3'),
@@ -26,7 +26,7 @@ describe('a member that is not let in yet', () => {
     expect([store.commits, answers]).toEqual([0, []]);
     await welcome();
     await receive(OPEN);
-    expect([store.commits, answers.map(({ type }) => type)]).toEqual([1, ['fastAccepted']]);
+    expect([store.commits, answers.map(({ type }) => type)]).toEqual([1, ['fast-accepted']]);
   });
 
   // An old copy that saved what it was sent would come nearer to its original with every start.
@@ -105,8 +105,8 @@ describe('a member that drains', () => {
     await welcome('n2');
     member.requests.write('r', proposal('v'), () => undefined);
     await settled();
-    askedOf('fastAccept')[0]?.answer({
-      type: 'fastAccepted',
+    askedOf('fast-accept')[0]?.answer({
+      type: 'fast-accepted',
       sender: processOf('n2'),
       fastAccepted: { number: 1, refusals: [] },
     });
@@ -173,7 +173,7 @@ describe('a member that drains', () => {
     member.requests.read('r', () => undefined);
     void member.drain();
     await receive(OPEN);
-    expect(answers.map(({ type }) => type)).toEqual(['fastAccepted']);
+    expect(answers.map(({ type }) => type)).toEqual(['fast-accepted']);
     await clock.pass(drainTimeoutMs - 1);
     expect(ends).toEqual([]);
     await clock.pass(1);

@@ -26,10 +26,10 @@ async function home(settings: Partial<Settings> = {}) {
   };
   /** n2 accepts all that was fast-proposed. */
   const accept = async () => {
-    for (const { message, answer } of made.askedOf('fastAccept')) {
-      if (message.type !== 'fastAccept') continue;
+    for (const { message, answer } of made.askedOf('fast-accept')) {
+      if (message.type !== 'fast-accept') continue;
       answer({
-        type: 'fastAccepted',
+        type: 'fast-accepted',
         sender: processOf('n2'),
         fastAccepted: { number: message.fastAccept.number, refusals: [] },
       });
@@ -61,7 +61,7 @@ describe('a write', () => {
     expect(made.write('r', 'a')).toMatchObject([{ outcome: 'won' }]);
     expect(made.write('r', 'b')).toMatchObject([{ outcome: 'lost', decision: { proposal: proposal('a') } }]);
     await settled();
-    expect(made.askedOf('fastAccept')).toEqual([]);
+    expect(made.askedOf('fast-accept')).toEqual([]);
     expect(made.member.status().pending).toBe(0);
   });
 
@@ -88,8 +88,8 @@ describe('a write', () => {
     expect(first).toEqual([{ outcome: 'unknown' }]);
     expect(second).toMatchObject([{ outcome: 'refused', code: 429 }]);
     await clock.pass(20 * operationTimeoutMs);
-    const fastAccepted = askedOf('fastAccept').flatMap(({ message }) =>
-      message.type === 'fastAccept' ? message.fastAccept.writes : [],
+    const fastAccepted = askedOf('fast-accept').flatMap(({ message }) =>
+      message.type === 'fast-accept' ? message.fastAccept.writes : [],
     );
     expect(fastAccepted.some(({ name }) => name === 'b')).toBe(false);
   });
@@ -125,7 +125,7 @@ describe('a member that does not serve', () => {
         void member.drain();
       }
       await settled();
-      const before = askedOf('fastAccept').length;
+      const before = askedOf('fast-accept').length;
       const decision = { ballot: ballotOf(1), proposal: proposal('a') };
       store.registersHeld.set('known', { promised: decision.ballot, accepted: decision, decided: true });
       const results: unknown[] = [];
@@ -136,7 +136,7 @@ describe('a member that does not serve', () => {
       await settled();
       expect(member.status().state).toBe(state);
       expect(results).toEqual([NOT_STARTED, NOT_STARTED, NOT_STARTED, NOT_STARTED]);
-      expect(askedOf('fastAccept')).toHaveLength(before);
+      expect(askedOf('fast-accept')).toHaveLength(before);
     }
   });
 });

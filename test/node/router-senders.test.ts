@@ -10,7 +10,7 @@ const FLOOR = ballotOf(2, 'n3', 3);
 function messagesOf(sender: Credentials): PeerMessage[] {
   return [
     { type: 'requests', sender, requests: [QUERY] },
-    { type: 'fastAccept', sender, fastAccept: { ...fastAcceptOf('a'), ballot: FLOOR }, awaited: [] },
+    { type: 'fast-accept', sender, fastAccept: { ...fastAcceptOf('a'), ballot: FLOOR }, awaited: [] },
     { type: 'raise', sender, ballot: FLOOR },
   ];
 }

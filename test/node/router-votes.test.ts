@@ -9,7 +9,7 @@ const FIVE = ['n1', 'n2', 'n3', 'n4', 'n5'];
 describe('a forwarder that a fast accept names', () => {
   const fastAccept = fastAcceptOf('a');
   const open = (...forwarders: string[]): PeerMessage => ({
-    type: 'fastAccept',
+    type: 'fast-accept',
     sender: processOf('n1'),
     fastAccept,
     awaited: [],
@@ -29,7 +29,7 @@ describe('a forwarder that a fast accept names', () => {
     expect(learned).toEqual([]);
     jobs[0]?.respond(acceptedOf(fastAccept));
     expect([learned, noted, told]).toEqual([['a'], [['a']], []]);
-    expect(answers).toMatchObject([{ type: 'fastAccepted' }]);
+    expect(answers).toMatchObject([{ type: 'fast-accepted' }]);
   });
 
   test('counts no vote of a process that it has not admitted', () => {

@@ -8,8 +8,8 @@ import { fastAcceptOf, world } from './roles/messenger-world.ts';
 const DECISION = { ballot: ballotOf(1, 'n1', 3), proposal: proposal('v') };
 const DECIDES: readonly Decide[] = [{ type: 'decide', name: 'r', decision: DECISION }];
 
-function open(fastAccept: FastAccept, member = 'n1'): Extract<PeerMessage, { type: 'fastAccept' }> {
-  return { type: 'fastAccept', sender: processOf(member), fastAccept, awaited: [] };
+function open(fastAccept: FastAccept, member = 'n1'): Extract<PeerMessage, { type: 'fast-accept' }> {
+  return { type: 'fast-accept', sender: processOf(member), fastAccept, awaited: [] };
 }
 
 function accepted(...names: string[]): Reply[] {
@@ -44,7 +44,7 @@ describe('a fast accept of the home', () => {
     expect([learned, answers]).toEqual([[], []]);
     jobs[0]?.respond(accepted('a', 'b'));
     expect(answers).toEqual([
-      { type: 'fastAccepted', sender: processOf('n2'), fastAccepted: { number: 1, refusals: [] } },
+      { type: 'fast-accepted', sender: processOf('n2'), fastAccepted: { number: 1, refusals: [] } },
     ]);
     expect(learned).toEqual([]);
     receive(open({ ...fastAcceptOf(), number: 2, chosen: [1] }));
@@ -73,7 +73,7 @@ describe('a fast accept of the home', () => {
     const large = { ballot: ballotOf(2, 'n3'), proposal: { opId: 'o', value: new Uint8Array(700) } };
     jobs[0]?.respond(['a', 'b'].map((name): Reply => ({ type: 'decided', name, decision: large })));
     expect(answers[0]).toMatchObject({
-      type: 'fastAccepted',
+      type: 'fast-accepted',
       fastAccepted: { refusals: [{ type: 'decided' }, { type: 'rejected', promised: ballotOf(2, 'n3') }] },
     });
   });
@@ -102,7 +102,7 @@ test('an answer that comes as a request is passed over', () => {
   jobs.shift()?.respond(accepted('r'));
   answers.length = 0;
   learned.length = 0;
-  receive({ type: 'fastAccepted', sender: processOf('n3'), fastAccepted: { number: 1, refusals: [] } });
+  receive({ type: 'fast-accepted', sender: processOf('n3'), fastAccepted: { number: 1, refusals: [] } });
   receive({ type: 'replies', sender: processOf('n3'), replies: accepted('r') });
   expect([jobs, answers, learned]).toEqual([[], [], []]);
 });

@@ -25,7 +25,7 @@ describe('a write at the home', () => {
     const { result, tookMs } = await passing(cluster.write('n1', 'r', 'v'), 10);
     expect(result).toMatchObject({ outcome: 'won', decision: { ballot: { round: 0, member: 'n1', incarnation: 1 } } });
     expect(tookMs).toBe(2);
-    expect(sent('fastAccept')).toEqual(['n1>n2', 'n1>n3']);
+    expect(sent('fast-accept')).toEqual(['n1>n2', 'n1>n3']);
     expect(sent('requests')).toEqual([]);
   });
 
@@ -50,10 +50,10 @@ describe('a write at the home', () => {
     const writes = ['a', 'b', 'c'].map((name) => cluster.write('n1', name, 'v'));
     await cluster.clock.pass(10);
     expect(writes.map(({ result }) => result?.outcome)).toEqual(['won', 'won', 'won']);
-    expect(sent('fastAccept')).toEqual(['n1>n2', 'n1>n3']);
-    expect(sent('fastAccepted')).toEqual(['n2>n1', 'n3>n1']);
+    expect(sent('fast-accept')).toEqual(['n1>n2', 'n1>n3']);
+    expect(sent('fast-accepted')).toEqual(['n2>n1', 'n3>n1']);
     await cluster.clock.pass(newsDelayMs + 10);
-    expect(sent('fastAccept')).toEqual(['n1>n2', 'n1>n3', 'n1>n2', 'n1>n3']);
+    expect(sent('fast-accept')).toEqual(['n1>n2', 'n1>n3', 'n1>n2', 'n1>n3']);
     for (const store of cluster.stores.values()) expect(store.noted).toEqual(['a', 'b', 'c']);
   });
 });
@@ -64,7 +64,7 @@ describe('a home that is down', () => {
     await cluster.clock.pass(2 * chargeSilentMs);
     const { result } = await passing(cluster.write('n2', 'a', 'v'), 20);
     expect(result).toMatchObject({ outcome: 'won', decision: { ballot: { round: 1, member: 'n2' } } });
-    expect(sent('fastAccept')).toEqual([]);
+    expect(sent('fast-accept')).toEqual([]);
   });
 
   test('fast-proposes registers again once it is back', async () => {
@@ -140,7 +140,7 @@ describe('of writes of one register at about the same moment', () => {
       ['won', 'a'],
       ['lost', 'a'],
     ]);
-    expect(sent('fastAccept')).toEqual(['n1>n2', 'n1>n3']);
+    expect(sent('fast-accept')).toEqual(['n1>n2', 'n1>n3']);
   });
 });
 

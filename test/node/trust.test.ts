@@ -14,9 +14,9 @@ const DECISION = { ballot: ballotOf(1, 'n1', 3), proposal: proposal('v') };
 const MESSAGES: Record<string, (sender: Credentials) => PeerMessage> = {
   requests: (sender) => ({ type: 'requests', sender, requests: [PREPARE] }),
   decides: (sender) => ({ type: 'requests', sender, requests: [{ type: 'decide', name: 'r', decision: DECISION }] }),
-  open: (sender) => ({ type: 'fastAccept', sender, fastAccept: FAST_ACCEPT, awaited: [] }),
+  'fast-accept': (sender) => ({ type: 'fast-accept', sender, fastAccept: FAST_ACCEPT, awaited: [] }),
   news: (sender) => ({
-    type: 'fastAccept',
+    type: 'fast-accept',
     sender,
     fastAccept: { ...FAST_ACCEPT, writes: [], chosen: [1] },
     awaited: [],
@@ -52,7 +52,7 @@ describe('nothing is done on the word of a process that is not listened to', () 
   /** One that has taken a fast accept of n1 that is not known to be chosen. */
   function acquainted() {
     const made = world();
-    made.receive(messageOf('fastAccept', processOf('n1')));
+    made.receive(messageOf('fast-accept', processOf('n1')));
     made.jobs.shift()?.respond([{ type: 'accepted', name: 'r', ballot: FAST_ACCEPT.ballot }]);
     made.answers.length = 0;
     return made;
@@ -63,7 +63,7 @@ describe.each([
   ['is not let in yet', { isAdmitted: false, enrolled: true }],
   ['has a store that may not vote', { isAdmitted: true, enrolled: false }],
 ])('a member that %s', (_, may) => {
-  test.each(['requests', 'decides', 'fastAccept', 'news'])('hands no %s to its acceptor, and answers none', (type) => {
+  test.each(['requests', 'decides', 'fast-accept', 'news'])('hands no %s to its acceptor, and answers none', (type) => {
     const { receive, jobs, answers, learned } = world(may);
     receive(messageOf(type, processOf('n1')));
     expect([jobs, answers, learned]).toEqual([[], [], []]);
@@ -93,9 +93,9 @@ describe('an answer counts only from a process that is listened to', () => {
       (from) => heard.push(from),
       () => undefined,
     );
-    asked[0]?.answer({ type: 'fastAccepted', sender: STRANGERS[who] as Credentials, fastAccepted });
+    asked[0]?.answer({ type: 'fast-accepted', sender: STRANGERS[who] as Credentials, fastAccepted });
     expect(heard).toEqual([]);
-    asked[0]?.answer({ type: 'fastAccepted', sender: processOf('n1'), fastAccepted });
+    asked[0]?.answer({ type: 'fast-accepted', sender: processOf('n1'), fastAccepted });
     expect(heard).toEqual(['n1']);
   });
 
@@ -107,7 +107,7 @@ describe('an answer counts only from a process that is listened to', () => {
     messenger.askFastAccept(FAST_ACCEPT, [], note, () => undefined);
     const [question, fastAccept] = asked;
     for (const { answer } of asked) answer({ type: 'refusal', sender: processOf('n1'), refusal: 'old-copy' });
-    question?.answer({ type: 'fastAccepted', sender: processOf('n3'), fastAccepted: { number: 1, refusals: [] } });
+    question?.answer({ type: 'fast-accepted', sender: processOf('n3'), fastAccepted: { number: 1, refusals: [] } });
     fastAccept?.answer({ type: 'replies', sender: processOf('n3'), replies });
     expect(heard).toEqual([]);
   });

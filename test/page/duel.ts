@@ -33,8 +33,8 @@ export function duel(): Recording {
   events.push({ atMs: 0, type: 'charge', member: 'n1', takesWrites: true });
   const called = { type: 'called', operation: 'write', register: REGISTER } as const;
   events.push({ ...called, atMs: 10, id: 'c1', client: 'a client', member: 'n1', value: 'alice' });
-  send(10.1, 'n1', 'n2', message('fastAccept', '0', 'alice'), 10.5);
-  send(10.1, 'n1', 'n3', message('fastAccept', '0', 'alice'));
+  send(10.1, 'n1', 'n2', message('open', '0', 'alice'), 10.5);
+  send(10.1, 'n1', 'n3', message('open', '0', 'alice'));
   events.push({ atMs: 10.6, type: 'state', member: 'n1', state: 'down' });
   save(12, 'n2', '0', 'alice');
   events.push({ atMs: 500, type: 'charge', member: 'n3', takesWrites: true });

@@ -32,7 +32,7 @@ interface Proposer {
 /** One thing that happens; numbers are taken modulo what there is. */
 export type Happening =
   | { readonly type: 'deliver' | 'duplicate' | 'lose'; readonly index: number }
-  | { readonly type: 'fastAccept' | 'crash home'; readonly index: number }
+  | { readonly type: 'fast-accept' | 'crash home'; readonly index: number }
   | { readonly type: 'propose' | 'crash proposer' | 'crash acceptor' | 'ask' | 'conclude'; readonly index: number };
 
 /**
@@ -55,7 +55,7 @@ export class Cluster {
   }
 
   happen({ type, index }: Happening): void {
-    if (type === 'fastAccept') this.#open();
+    if (type === 'fast-accept') this.#open();
     else if (type === 'crash home') this.#crashProposer(HOME);
     else if (type === 'propose') this.#propose(index % this.#proposers.length);
     else if (type === 'crash proposer') this.#crashProposer(index % this.#proposers.length);

@@ -68,8 +68,8 @@ describe('the last part of a journal that has only fast accepts', () => {
   const numbered = (number: number, ballot = HOME) => ({ ballot, number });
 
   test('grows with further fast accepts of its series', () => {
-    expect(endWith([FAST_ACCEPTED], numbered(11), numbered(13))).toEqual({ ...END, commit: 9, fastAccept: 13 });
-    expect(endWith([FAST_ACCEPTED], numbered(11))).toEqual({ ...END, commit: 9, fastAccept: 11 });
+    expect(endWith([FAST_ACCEPTED], numbered(11), numbered(13))).toEqual({ ...END, commit: 9, opening: 13 });
+    expect(endWith([FAST_ACCEPTED], numbered(11))).toEqual({ ...END, commit: 9, opening: 11 });
   });
 
   test.each([
@@ -84,7 +84,7 @@ describe('the last part of a journal that has only fast accepts', () => {
   });
 
   test('is passed over by a member that has read up to it, and holds all of its fast accepts', () => {
-    const from = { ...END, commit: 5, fastAccept: 7 };
+    const from = { ...END, commit: 5, opening: 7 };
     const mayPass = (start: JournalEnd, held: HeldFastAccepts) =>
       mayPassOver(start, END, (...range) => held.has(...range));
     expect(mayPass(from, holding(8, 9, 10))).toBe(true);

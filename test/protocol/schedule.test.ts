@@ -11,7 +11,7 @@ const happening: fc.Arbitrary<Happening> = fc.record({
     { weight: 6, arbitrary: fc.constantFrom('duplicate' as const, 'lose' as const) },
     { weight: 4, arbitrary: fc.constantFrom('propose' as const, 'conclude' as const) },
     { weight: 2, arbitrary: fc.constantFrom('ask' as const, 'crash acceptor' as const) },
-    { weight: 2, arbitrary: fc.constantFrom('fastAccept' as const, 'crash home' as const) },
+    { weight: 2, arbitrary: fc.constantFrom('fast-accept' as const, 'crash home' as const) },
     { weight: 1, arbitrary: fc.constant('crash proposer' as const) },
   ),
   index: fc.nat({ max: 200 }),

@@ -75,8 +75,8 @@ const homeLag = struct<HomeLag>({ tookMs: whole(0, 'a time'), othersMs: whole(0,
 const message = tagged<Sent>('a message', {
   requests: [1, { sender, requests: rest(request) }],
   replies: [2, { sender, replies: rest(reply) }],
-  fastAccept: [3, { sender, fastAccept, awaited, forwarders }],
-  fastAccepted: [4, { sender, fastAccepted }],
+  'fast-accept': [3, { sender, fastAccept, awaited, forwarders }],
+  'fast-accepted': [4, { sender, fastAccepted }],
   probe: [5, { sender, homeLag: added(homeLag) }],
   charge: [6, { sender, hasWriter: flag('whether the writes are looked after') }],
   heartbeat: [7, { sender, heartbeat }],
@@ -272,8 +272,8 @@ export class WireVersions {
 /** The kinds of message whose token in a subject is not their type. */
 const KINDS: Partial<Record<Received['type'], string>> = {
   heartbeat: ['hello', ...VERSIONS].join('-'),
-  fastAccept: 'open',
-  fastAccepted: 'opened',
+  'fast-accept': 'open',
+  'fast-accepted': 'opened',
 };
 
 /** Returns the part of a subject that names the kind of message. */

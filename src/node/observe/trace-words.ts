@@ -128,9 +128,9 @@ export class Describer {
         return about.requests.filter(({ name }) => this.#wants(name)).map(recordedRequest);
       case 'replies':
         return about.replies.filter(({ name }) => this.#wants(name)).map(recordedReply);
-      case 'fastAccept':
+      case 'fast-accept':
         return this.#describeFastAccept(about.fastAccept);
-      case 'fastAccepted':
+      case 'fast-accepted':
       case 'vote':
         return this.#describeFastAccepted(about.fastAccepted);
       default:

@@ -11,7 +11,7 @@ import type { Hearing } from './context.ts';
 /** The type of the answer to each type of question. */
 const ANSWER_TYPES = {
   requests: 'replies',
-  fastAccept: 'fastAccepted',
+  'fast-accept': 'fast-accepted',
   raise: 'floor',
   seal: 'sealed',
   probe: 'charge',

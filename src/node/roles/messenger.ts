@@ -71,7 +71,7 @@ export class Messenger {
     emit({ type: 'opening', opening: fastAccept });
     const forwarders = this.#forwarders.size === 0 ? undefined : [...this.#forwarders.keys()];
     const awaited = rules.awaitedFor(lastQuorum, forwarders ?? []);
-    const question = { type: 'fastAccept', sender: credentials(), fastAccept, awaited, forwarders } as const;
+    const question = { type: 'fast-accept', sender: credentials(), fastAccept, awaited, forwarders } as const;
     const stop = askPeers(transport, this.#peers, question, ({ sender, fastAccepted }) =>
       onFastAccepted(sender.member, fastAccepted),
     );
@@ -133,7 +133,7 @@ export class Messenger {
 
   /** Reports to the other members which fast accepts were chosen. */
   sendChosenNotice(fastAccept: FastAccept): void {
-    this.#context.transport.tell({ type: 'fastAccept', sender: this.#context.credentials(), fastAccept, awaited: [] });
+    this.#context.transport.tell({ type: 'fast-accept', sender: this.#context.credentials(), fastAccept, awaited: [] });
   }
 
   /** Reports decisions to all members, this member's own acceptor included. */

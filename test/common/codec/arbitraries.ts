@@ -96,19 +96,19 @@ const fastAccepted: fc.Arbitrary<FastAccepted> = fc.record({
 /** One that cannot be cut. */
 export const anyBatchMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
   fc.record({
-    type: fc.constant('fastAccept' as const),
+    type: fc.constant('fast-accept' as const),
     sender: credentials,
     fastAccept,
     awaited: fc.array(member, { maxLength: 9 }),
   }),
   fc.record({
-    type: fc.constant('fastAccept' as const),
+    type: fc.constant('fast-accept' as const),
     sender: credentials,
     fastAccept,
     awaited: fc.constant([]),
     forwarders: fc.array(member, { maxLength: 9 }),
   }),
-  fc.record({ type: fc.constant('fastAccepted' as const), sender: credentials, fastAccepted }),
+  fc.record({ type: fc.constant('fast-accepted' as const), sender: credentials, fastAccepted }),
   fc.record({ type: fc.constant('vote' as const), sender: credentials, ballot, fastAccepted }),
 );
 

@@ -122,7 +122,7 @@ describe('garbage between members', () => {
       [
         fastAccept,
         {
-          type: 'fastAccept',
+          type: 'fast-accept',
           sender: SENDER,
           fastAccept: { ballot, number: 1, writes: [{ name: 'a', proposal }], chosen: [] },
           awaited: [],
@@ -131,7 +131,7 @@ describe('garbage between members', () => {
       [
         { type: 3, numbers: [0, 0, 1, 7, 0, 1, 6, 1], texts: ['n1', 'n2'] },
         {
-          type: 'fastAccept',
+          type: 'fast-accept',
           sender: SENDER,
           fastAccept: { ballot, number: 7, writes: [], chosen: [6] },
           awaited: ['n2'],
@@ -155,7 +155,7 @@ describe('garbage between members', () => {
       ],
       [
         { type: 4, numbers: [1, 0] },
-        { type: 'fastAccepted', sender: SENDER, fastAccepted: { number: 1, refusals: [] } },
+        { type: 'fast-accepted', sender: SENDER, fastAccepted: { number: 1, refusals: [] } },
       ],
     ];
     for (const [crafted, message] of good) {
@@ -204,25 +204,25 @@ describe('garbage between members', () => {
     ['an operation id with characters past ASCII', craft({ ...accept, texts: ['a', 'n1', 'o\x80'] })],
     ['a value that is cut off', craft({ ...accept, values: '' })],
     ['a value with bytes after it', craft({ ...accept, values: 'vw' })],
-    ['an opening of number 0', craft({ ...fastAccept, numbers: [0, 0, 1, 0, 1, 1, 0, 0] })],
-    ['an opening that was chosen, of number 0', craft({ ...fastAccept, numbers: [0, 0, 1, 1, 1, 1, 1, 0, 0] })],
-    ['an opening refused with an acceptance', craft({ type: 4, numbers: [1, 1, 2, 0, 1, 1], texts: ['a', 'n1'] })],
+    ['a fast accept of number 0', craft({ ...fastAccept, numbers: [0, 0, 1, 0, 1, 1, 0, 0] })],
+    ['a fast accept that was chosen, of number 0', craft({ ...fastAccept, numbers: [0, 0, 1, 1, 1, 1, 1, 0, 0] })],
+    ['a fast accept refused with an acceptance', craft({ type: 4, numbers: [1, 1, 2, 0, 1, 1], texts: ['a', 'n1'] })],
     [
-      'an opening that awaits more than there can be',
+      'a fast accept that awaits more than there can be',
       craft({ ...fastAccept, numbers: [0, 0, 1, 1, 1, 1, 0, 10], texts: ['n1', 'a', 'o', ...Array(10).fill('n')] }),
     ],
-    ['an opened of number 0', craft({ type: 4, numbers: [0, 0] })],
+    ['an answer to a fast accept of number 0', craft({ type: 4, numbers: [0, 0] })],
     ['a charge that says neither', craft({ type: 6, numbers: [2] })],
     ['a charge that says nothing', craft({ type: 6 })],
     ['a probe that says something', craft({ type: 5, numbers: [1] })],
     ['a held that says neither', craft({ type: 2, numbers: [5, 2], texts: ['a'] })],
-    ['a hello that does not say whether it is enrolled', craft({ ...heartbeat, numbers: [1, 0, 1, 2, 1, 1] })],
+    ['a heartbeat that does not say whether it is enrolled', craft({ ...heartbeat, numbers: [1, 0, 1, 2, 1, 1] })],
     [
-      'a hello of too many members',
+      'a heartbeat of too many members',
       craft({ ...heartbeat, numbers: [1, 0, 10, 1, 0], texts: ['c', 'n1', 's', 'x', ...Array(10).fill('n')] }),
     ],
     [
-      'a hello that remembers too many stores',
+      'a heartbeat that remembers too many stores',
       craft({
         ...heartbeat,
         numbers: [1, 0, 1, 1, 10, ...Array(10).fill(1)],
@@ -230,13 +230,13 @@ describe('garbage between members', () => {
       }),
     ],
     [
-      'a hello that remembers a store without an id',
+      'a heartbeat that remembers a store without an id',
       craft({ ...heartbeat, texts: ['c', 'n1', 's', 'x', 'n1', 'n2', ''] }),
     ],
     ['a presence at no stage', craft({ ...presence, numbers: [1, 0, 1, 1, 1, 1, 3] })],
     ['a refusal of no known kind', craft({ type: 9, numbers: [7] })],
     ['more entries than a payload may have', tooManyQueries()],
-    ['more openings that were chosen than a payload may have', tooManyChosen()],
+    ['more fast accepts that were chosen than a payload may have', tooManyChosen()],
   ])('of %s is refused as bad input', (_what, bytes) => {
     expect(() => decode(bytes)).toThrow(BadInputError);
   });

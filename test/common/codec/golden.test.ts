@@ -40,12 +40,12 @@ const MESSAGES: readonly PeerMessage[] = [
     ],
   },
   {
-    type: 'fastAccept',
+    type: 'fast-accept',
     sender,
     fastAccept: { ballot, number: 5, writes: [{ name: 'a', proposal }], chosen: [3, 4] },
     awaited: ['n2'],
   },
-  { type: 'fastAccepted', sender, fastAccepted: { number: 5, refusals: [{ type: 'decided', name: 'a', decision }] } },
+  { type: 'fast-accepted', sender, fastAccepted: { number: 5, refusals: [{ type: 'decided', name: 'a', decision }] } },
   { type: 'probe', sender },
   { type: 'charge', sender, hasWriter: true },
   { type: 'heartbeat', sender, heartbeat },
@@ -79,7 +79,7 @@ const ABOUT_FLOORS: readonly PeerMessage[] = [
   { type: 'floor', sender, report: { floor: NO_BALLOT, commit: 0 } },
   { type: 'floor', sender, report: { floor: later, commit: 300 } },
   {
-    type: 'fastAccept',
+    type: 'fast-accept',
     sender,
     fastAccept: { ballot: later, number: 1, writes: [{ name: 'a', proposal }], chosen: [] },
     awaited: [],
@@ -100,7 +100,7 @@ const ABOUT_REGIONS: readonly PeerMessage[] = [
   { type: 'region', sender, report: { region: null, isLeader: false, isFastPath: false } },
   { type: 'pass', sender, writes: [{ name: 'a', proposal }] },
   {
-    type: 'fastAccept',
+    type: 'fast-accept',
     sender,
     fastAccept: { ballot: { ...later, round: 0 }, number: 1, writes: [{ name: 'a', proposal }], chosen: [] },
     awaited: [],
@@ -136,6 +136,6 @@ test('a block is, to the byte, what stores of this version hold', async () => {
   const written = ({ name }: { name: string }) => (name === 'any' ? { commit: 4, index: 2 } : undefined);
   const block: Block = blockOf({ commit: 2 ** 32, registers: 299 }, [{ member: 'n2', commits: 6 }], changes, written);
   await expect(shown('block', block.bytes)).toMatchFileSnapshot(
-    `../compatibility/recorded/schema-${SCHEMA_VERSION}/block.txt`,
+    `../../compatibility/recorded/schema-${SCHEMA_VERSION}/block.txt`,
   );
 });

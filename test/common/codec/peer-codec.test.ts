@@ -21,7 +21,7 @@ function writesOf(count: number, valueBytes = 64): Write[] {
 
 function fastAcceptOf(writes: readonly Write[]): PeerMessage {
   return {
-    type: 'fastAccept',
+    type: 'fast-accept',
     sender: SENDER,
     fastAccept: { ballot: HOME, number: 1, writes, chosen: [] },
     awaited: [],
@@ -184,7 +184,7 @@ describe('a value that was read', () => {
 
   test('keeps the values of its message alive and nothing else', () => {
     const read = decode(payloadOf(fastAcceptOf(writesOf(10, 100))));
-    if (read.type !== 'fastAccept') throw new Error(`It was read as ${read.type}`);
+    if (read.type !== 'fast-accept') throw new Error(`It was read as ${read.type}`);
     expect(read.fastAccept.writes.map(({ proposal }) => proposal.value.buffer.byteLength)).toEqual(
       Array(10).fill(1_000),
     );

@@ -32,13 +32,13 @@ describe('the largest value', () => {
       },
       { type: 'replies', sender, replies: [{ type: 'held', name: NAME, accepted }] },
       {
-        type: 'fastAccept',
+        type: 'fast-accept',
         sender,
         fastAccept: { ballot: { ...ballot, round: 0 }, number: TOP, writes, chosen },
         awaited: Array<string>(9).fill('n'.repeat(32)),
       },
       {
-        type: 'fastAccepted',
+        type: 'fast-accepted',
         sender,
         fastAccepted: { number: TOP, refusals: [{ type: 'decided', name: NAME, decision: accepted }] },
       },

@@ -21,7 +21,7 @@ const NEXT = [
     from: 'interface Encoding {',
     to: `const message7 = { read: message.read, put: (out, value) => {
       message.put(out, value);
-      if (value.type === 'fastAccept') out.number(17);
+      if (value.type === 'fast-accept') out.number(17);
     } };
     interface Encoding {`,
   },

@@ -59,7 +59,7 @@ export class Actors {
   /** Begins a round: a writer its first, or either its next, tired of waiting or beaten. */
   begin(record: ActorRecord): ActorRecord | null {
     const { spec, status } = record;
-    const begun = status.type === 'round' || status.type === 'fastAccept';
+    const begun = status.type === 'round' || status.type === 'fast-accept';
     const ready = begun || (status.type === 'idle' && spec.value !== null);
     return ready && record.roundsInAll < spec.rounds ? this.#begin(record) : null;
   }
@@ -77,7 +77,7 @@ export class Actors {
   /** All that may come of what has been said to it so far. `replies` are by acceptor. */
   hear(record: ActorRecord, replies: readonly (readonly Reply[])[]): readonly ActorStep[] {
     if (record.status.type === 'asking') return this.#hearAnswers(record, replies);
-    if (record.status.type === 'fastAccept')
+    if (record.status.type === 'fast-accept')
       return this.#homes.hearFastAccepted(record, record.status.fastAccept, replies);
     if (record.status.type === 'round') return this.#hearVotes(record, record.status.round, replies);
     return [];

@@ -70,7 +70,7 @@ export interface AcceptorRecord {
 export type Status =
   | { readonly type: 'idle' }
   | { readonly type: 'asking' }
-  | { readonly type: 'fastAccept'; readonly fastAccept: FastAccept }
+  | { readonly type: 'fast-accept'; readonly fastAccept: FastAccept }
   | { readonly type: 'round'; readonly round: Preparing | Accepting }
   | { readonly type: 'done' };
 

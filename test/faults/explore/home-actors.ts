@@ -29,7 +29,7 @@ export class HomeActors {
     const accepts = this.#rules.acceptsOf(fastAccept);
     const fastProposes: ActorRecord = {
       ...record,
-      status: { type: 'fastAccept', fastAccept },
+      status: { type: 'fast-accept', fastAccept },
       fastAccepted: [...fastAccepted, ...accepts],
     };
     return accepts.reduce<ActorRecord>(sending, fastProposes);

@@ -46,7 +46,7 @@ export class Inbox {
   /** An answer to a fast accept names no ballot: that it belongs to the one under way is known by where it comes to. */
   #isToInbox({ status, fastAccepted }: ActorRecord, request: Request): boolean {
     const last = fastAccepted.at(-1);
-    if (status.type !== 'fastAccept' || last === undefined) return true;
+    if (status.type !== 'fast-accept' || last === undefined) return true;
     if (!isFastPath(request)) return false;
     return this.#hearsEarlierFastAccepts || keyOfAccepted(request) === keyOfAccepted(last);
   }

@@ -73,7 +73,7 @@ export function keyOfActor(record: ActorRecord): string {
 }
 
 function keyOfStatus({ status }: ActorRecord): string {
-  if (status.type === 'fastAccept') return `opening ${status.fastAccept.number}`;
+  if (status.type === 'fast-accept') return `opening ${status.fastAccept.number}`;
   if (status.type !== 'round') return status.type;
   const { round } = status;
   const proposal = round.phase === 'accepting' ? keyOfProposal(round.proposal) : '';

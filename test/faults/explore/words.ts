@@ -41,7 +41,7 @@ export function becameInWords(before: ActorRecord, after: ActorRecord): string {
   const { status } = after;
   if (after.foundEmpty) return 'says that the register is empty';
   if (status.type === 'done') return `says that ${after.concluded.map(acceptedInWords).join(' and ')} is decided`;
-  if (status.type === 'fastAccept' || (status.type === 'round' && status.round.phase === 'accepting')) {
+  if (status.type === 'fast-accept' || (status.type === 'round' && status.round.phase === 'accepting')) {
     const known = before.sent.map(({ request }) => requestInWords(request));
     const sent = after.sent.map(({ request }) => requestInWords(request)).filter((words) => !known.includes(words));
     return `sends ${sent.join(' and ')}`;

@@ -337,7 +337,7 @@ export const HARMLESS: Reasons = {
     ],
   },
   'node/cluster/leadership/floor-raiser.ts': {
-    'FloorRaiser.open': [[BY_MACHINE, 'this.#attempt !== undefined ⟶ true']],
+    'FloorRaiser.startFastPath': [[BY_MACHINE, 'this.#attempt !== undefined ⟶ true']],
   },
   'node/retire/entry-draft.ts': {
     'EntryDraft.#isStrict': [[NARROWS, "request.kind === 'time' ⟶ true"]],

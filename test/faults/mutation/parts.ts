@@ -85,10 +85,10 @@ export const PARTS: Readonly<Record<string, Part>> = {
       ],
       'messenger.ts': ['Messenger.askFastAccept', 'Messenger.shareVote'],
       'passed-writes.ts': ['takePassedWrites'],
-      'proposer/forwarder.ts': ['Forwarder.open', 'Forwarder.#runBatch', 'Forwarder.#learn'],
+      'proposer/forwarder.ts': ['Forwarder.fastPropose', 'Forwarder.#runBatch', 'Forwarder.#learn'],
       'proposer/fast-accept-series.ts': ['FastAcceptSeries.next'],
       'proposer/proposer.ts': [
-        'Proposer.open',
+        'Proposer.fastPropose',
         'Proposer.floor',
         'Proposer.noteFloor',
         'Proposer.newFloor',
@@ -171,7 +171,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'Admission.consider',
         'Admission.#admit',
         'Admission.#remember',
-        'Admission.#check',
+        'Admission.#judge',
         'Admission.#judgeEarlier',
       ],
       'change/transfer-search.ts': [
@@ -225,7 +225,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       ],
       'leadership/floor-raiser.ts': [
         'FloorRaiser.raise',
-        'FloorRaiser.open',
+        'FloorRaiser.startFastPath',
         'FloorRaiser.abandon',
         'FloorRaiser.#ask',
         'FloorRaiser.#onReport',

@@ -18,7 +18,7 @@ function abandonWrite(world: World, host: Host, dice: Dice): void {
   const { network, timeline, count } = world;
   count('abandoned write');
   const name = `abandoned.${world.instant()}`;
-  const loss = network.interceptor.add('lose', { from: host.address, kind: ['fastAccept', 'accept'], register: name });
+  const loss = network.interceptor.add('lose', { from: host.address, kind: ['fast-accept', 'accept'], register: name });
   void new Client(world, name, dice.fork()).write(host, name, { opId: name, value: name }, VOTING_MS);
   timeline.plan(world.options.settings.operationTimeoutMs + VOTING_MS, loss.end);
 }

@@ -20,8 +20,8 @@ import type { NewWitness, Witness } from './witness.ts';
 import type { SeededBug, World } from './world.ts';
 
 const SHORT_WAY: ReadonlySet<Received['type']> = new Set([
-  'fastAccept',
-  'fastAccepted',
+  'fast-accept',
+  'fast-accepted',
   'charge',
   'pass',
   'vote',
@@ -105,7 +105,7 @@ export function assemble({ options, mistake, timeline, dice, newWitness, nemesis
     flag,
     onReached: (life, point) => life.isAlive && life.cluster === '' && nemesis?.onReached(life, point),
     onSent: (life, to, message) => {
-      if (message.type === 'fastAccept') life.votes.onNews(life, message.fastAccept);
+      if (message.type === 'fast-accept') life.votes.onNews(life, message.fastAccept);
       if (message.type === 'pass') world.count('passed writes');
       checkSize(life, message);
       for (const other of to) onShortWay(life, other, message);

@@ -87,7 +87,7 @@ function kindsOf(message: Received): readonly Kind[] {
 }
 
 function registersOf(message: Received): readonly string[] {
-  if (message.type === 'fastAccept') return message.fastAccept.writes.map(({ name }) => name);
+  if (message.type === 'fast-accept') return message.fastAccept.writes.map(({ name }) => name);
   if (message.type === 'pass') return message.writes.map(({ name }) => name);
   return message.type === 'requests' ? message.requests.map(({ name }) => name) : [];
 }

@@ -24,7 +24,7 @@ describe('a majority that is up serves', () => {
     ['when one of them has to copy over a slow link', returnOnASlowLink, 3],
     ['when the members change while one of five is far behind', changeWithOneFarBehind, 5],
     ['when large undecided values have to cross a slow link', undecidedValuesOnASlowLink, 3],
-    ['when a large carryover has to cross a slow link', largeTransferOnASlowLink, 3],
+    ['when a large state transfer has to cross a slow link', largeTransferOnASlowLink, 3],
     ['when the clock of the member that ends an epoch is set back', clockSetBackDuringAChange, 3],
   ])('%s', async (_, scenario, members) => {
     expect([...explain(await play(scenario, { members }))]).toEqual([]);

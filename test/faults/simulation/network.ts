@@ -96,7 +96,7 @@ export class Network {
         this.#listeners.set(`${life}`, listeners);
         listeners.add(onAnswer);
         this.#publish(life, message, (answer) => {
-          if (this.#world.tampering.crossesAnswers && (answer.type === 'replies' || answer.type === 'fastAccepted'))
+          if (this.#world.tampering.crossesAnswers && (answer.type === 'replies' || answer.type === 'fast-accepted'))
             for (const listener of listeners) listener(answer);
           else if (!listeners.has(onAnswer)) return false;
           else onAnswer(answer);
@@ -244,13 +244,13 @@ export class Network {
         world.onHeard(target.life, life, message, false);
       });
     };
-    const isLost = message.type === 'fastAccept' ? this.#isFastAcceptLost() : this.#isLeadershipLost(message);
+    const isLost = message.type === 'fast-accept' ? this.#isFastAcceptLost() : this.#isLeadershipLost(message);
     if (isLost) drop('lost');
     else this.#send(life.address, address, message, deliver, drop);
   }
 
   #leakToNextLife({ address, isAlive }: Life, answer: PeerMessage): void {
-    if (isAlive || !this.#world.tampering.keepsInbox || answer.type !== 'fastAccepted') return;
+    if (isAlive || !this.#world.tampering.keepsInbox || answer.type !== 'fast-accepted') return;
     const next = this.#serving.get(address)?.life;
     for (const listener of this.#listeners.get(`${next}`) ?? []) next?.enter(() => listener(answer));
   }

@@ -25,7 +25,7 @@ import type { SeededBug } from './world.ts';
  *
  *     export const readOfALoneVote: Scenario = async (scene) => {
  *       await scene.start();
- *       scene.lose({ from: 'n1', kind: ['fastAccept', 'prepare'] });
+ *       scene.lose({ from: 'n1', kind: ['fast-accept', 'prepare'] });
  *       await scene.write('n1', 'a', 'x');
  *       await scene.read('n1', 'a');
  *     };

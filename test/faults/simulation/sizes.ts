@@ -12,9 +12,9 @@ export function fits(message: Received, payloadBytesMax: number): boolean {
 
 function sizesOf(message: Received): readonly number[] {
   switch (message.type) {
-    case 'fastAccept':
+    case 'fast-accept':
       return message.fastAccept.writes.map(({ name, proposal }) => name.length + bytesOf(proposal));
-    case 'fastAccepted':
+    case 'fast-accepted':
     case 'vote':
       return message.fastAccepted.refusals.map(
         (refusal) => refusal.name.length + (refusal.type === 'decided' ? bytesOf(refusal.decision.proposal) : 0),

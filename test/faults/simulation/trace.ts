@@ -57,12 +57,12 @@ function entriesOf(subject: Received | readonly Change[]): { name?: string; text
       return subject.requests.map((request) => ({ name: request.name, text: formatRequest(request) }));
     case 'replies':
       return subject.replies.map((reply) => ({ name: reply.name, text: formatReply(reply) }));
-    case 'fastAccept': {
+    case 'fast-accept': {
       const { ballot, number, writes, chosen } = subject.fastAccept;
       const news = chosen.length === 0 ? [] : [{ text: `news that ${chosen} of ${formatBallot(ballot)} are chosen` }];
       return [...news, ...writes.map((write) => entryOf(write, `open ${number} ${formatBallot(ballot)}`))];
     }
-    case 'fastAccepted': {
+    case 'fast-accepted': {
       const { number, refusals } = subject.fastAccepted;
       const answer = { text: `opened ${number}${refusals.length === 0 ? '' : ' but for'}` };
       return [answer, ...refusals.map((refusal) => ({ name: refusal.name, text: formatReply(refusal) }))];

@@ -93,7 +93,7 @@ test('a heartbeat and votes of a process that is not in the membership count for
   send({ type: 'requests', sender, requests: [{ type: 'prepare', name: 'embedded.5', ballot: at }] });
   const writes = [{ name: 'embedded.5', proposal: proposal('theirs') }];
   send({
-    type: 'fastAccept',
+    type: 'fast-accept',
     sender,
     fastAccept: { ballot: ballotOf(0, 'n9'), number: 1, writes, chosen: [] },
     awaited: [],

@@ -263,7 +263,7 @@ describe('the transport', () => {
     const fastAccept = (valueBytes: number): PeerMessage => {
       const writes = [{ name: 'a', proposal: { opId: 'o', value: new Uint8Array(valueBytes) } }];
       return {
-        type: 'fastAccept',
+        type: 'fast-accept',
         sender: sender('n1'),
         fastAccept: { ballot: { ...BALLOT, round: 0 }, number: 1, writes, chosen: [] },
         awaited: [],
@@ -303,11 +303,11 @@ describe('the transport', () => {
       const value = new Uint8Array(size).fill(index);
       const writes = ['a', 'b'].map((name) => ({ name, proposal: { opId: `o${index}`, value } }));
       const fastAccept = { ballot: { ...BALLOT, round: 0 }, number: 1, writes, chosen: [] };
-      n1.transport.tell({ type: 'fastAccept', sender: sender('n1'), fastAccept, awaited: [] });
+      n1.transport.tell({ type: 'fast-accept', sender: sender('n1'), fastAccept, awaited: [] });
     }
     await expect.poll(() => n2.received.length).toBe(sizes.length);
     const wrong = n2.received.filter((message, index) => {
-      const writes = message.type === 'fastAccept' ? message.fastAccept.writes : [];
+      const writes = message.type === 'fast-accept' ? message.fastAccept.writes : [];
       const isRight = (value: Uint8Array) =>
         value.length === sizes[index] && value.every((byte) => byte === index % 256);
       return writes.length !== 2 || !writes.every(({ proposal }) => isRight(proposal.value));

@@ -14,7 +14,7 @@ const peers = { trusts: ({ session }: Credentials) => session !== sessionOf('of-
 const REPORT = { region: null, isLeader: false, isFastPath: false };
 const QUESTIONS = [
   [{ type: 'requests', sender, requests: [] }, 'replies'],
-  [{ type: 'fastAccept', sender, fastAccept: fastAcceptOf('r'), awaited: [] }, 'fastAccepted'],
+  [{ type: 'fast-accept', sender, fastAccept: fastAcceptOf('r'), awaited: [] }, 'fast-accepted'],
   [{ type: 'raise', sender, ballot: NO_BALLOT }, 'floor'],
   [{ type: 'seal', sender, epoch: 1 }, 'sealed'],
   [{ type: 'probe', sender }, 'charge'],
@@ -28,7 +28,7 @@ function allAnswers(): PeerMessage[] {
   const senders = [processOf('n2', { session: 'of-a-stranger' }), processOf('n2'), processOf('n3')];
   return senders.flatMap((from): PeerMessage[] => [
     { type: 'replies', sender: from, replies: [] },
-    { type: 'fastAccepted', sender: from, fastAccepted: { number: 1, refusals: [] } },
+    { type: 'fast-accepted', sender: from, fastAccepted: { number: 1, refusals: [] } },
     { type: 'floor', sender: from, report: { floor: NO_BALLOT, commit: 0 } },
     { type: 'sealed', sender: from, follows: [] },
     { type: 'charge', sender: from, hasWriter: true },

@@ -52,7 +52,7 @@ describe('a fast accept', () => {
   test('leaves before the own vote is saved, which counts once it is', async () => {
     const home = world({ self: 'n1' });
     const { heard, saves } = fastAccept(home, fastAcceptOf('r'));
-    expect(home.asked.map(({ to, message }) => [to, message.type])).toEqual([[undefined, 'fastAccept']]);
+    expect(home.asked.map(({ to, message }) => [to, message.type])).toEqual([[undefined, 'fast-accept']]);
     expect([heard, saves]).toEqual([[], []]);
     await settled();
     home.jobs[0]?.respond([ACCEPTED]);
@@ -72,7 +72,7 @@ describe('a fast accept', () => {
     await settled();
     home.jobs[0]?.respond([refusal]);
     home.asked[0]?.answer({
-      type: 'fastAccepted',
+      type: 'fast-accepted',
       sender: processOf('n3'),
       fastAccepted: { number: 1, refusals: [refusal] },
     });
@@ -95,7 +95,7 @@ describe('a fast accept', () => {
   test('of news alone is told to the others, and not asked of anybody', () => {
     const { messenger, told, asked, jobs } = world({ self: 'n1' });
     messenger.sendChosenNotice({ ...fastAcceptOf(), chosen: [1] });
-    expect(told).toMatchObject([{ type: 'fastAccept', sender: processOf('n1'), fastAccept: { chosen: [1] } }]);
+    expect(told).toMatchObject([{ type: 'fast-accept', sender: processOf('n1'), fastAccept: { chosen: [1] } }]);
     expect([asked, jobs]).toEqual([[], []]);
   });
 });
@@ -116,12 +116,12 @@ describe('decisions', () => {
   });
 });
 
-test('only the answer "fastAccepted" of an admitted process is a vote on a fast accept', () => {
+test('only the answer "fast-accepted" of an admitted process is a vote on a fast accept', () => {
   const made = world({ self: 'n1' });
   const { heard } = fastAccept(made, fastAcceptOf('r'));
   const fastAccepted = { number: 1, refusals: [] };
-  made.asked[0]?.answer({ type: 'fastAccepted', sender: processOf('n2', { session: 'not-admitted' }), fastAccepted });
+  made.asked[0]?.answer({ type: 'fast-accepted', sender: processOf('n2', { session: 'not-admitted' }), fastAccepted });
   made.asked[0]?.answer({ type: 'replies', sender: processOf('n2'), replies: [ACCEPTED] });
-  made.asked[0]?.answer({ type: 'fastAccepted', sender: processOf('n3'), fastAccepted });
+  made.asked[0]?.answer({ type: 'fast-accepted', sender: processOf('n3'), fastAccepted });
   expect(heard).toEqual(['n3']);
 });

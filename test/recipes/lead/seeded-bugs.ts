@@ -56,7 +56,7 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
     name: 'a winner that waits for its own lease',
     scene: 'a leader with a longer lease is cut off',
     property: NO_OVERLAP,
-    edit: ['lease.ts', 'leftMs(longestMs)', 'leftMs(office.leaseMs)'],
+    edit: ['lease.ts', 'leftMs(longestMs)', 'leftMs(election.leaseMs)'],
   },
   {
     name: 'a wait without a margin for drift',
@@ -68,7 +68,7 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
     name: 'a winner that looks at the last term only',
     scene: 'a winner dies while it waits',
     property: NO_OVERLAP,
-    edit: ['lease.ts', "(await office.has(earlier, 'began', signal))", 'true'],
+    edit: ['lease.ts', "(await election.has(earlier, 'began', signal))", 'true'],
   },
   {
     name: 'a winner that records its beginning before it has waited',
@@ -77,7 +77,7 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
     edit: [
       'lead.ts',
       'lease.alongside(() => lease.keepRenewing());',
-      "lease.alongside(() => lease.keepRenewing()); await office.note(epoch, 'began', signal);",
+      "lease.alongside(() => lease.keepRenewing()); await election.note(epoch, 'began', signal);",
     ],
   },
   {
@@ -126,7 +126,7 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
     name: 'a candidate that answers pings for as long as its outcome is unknown',
     scene: 'a candidate can read but not write, and the leader dies',
     property: SOMEBODY_LEADS,
-    edit: ['lead.ts', 'sleep(office.leaseMs, running)', 'never(running)'],
+    edit: ['lead.ts', 'sleep(election.leaseMs, running)', 'never(running)'],
   },
   {
     name: 'a lease that is released before the work has ended',
@@ -148,7 +148,7 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
     name: 'a candidate that abandons its write when it leaves',
     scene: 'a follower leaves just after its leader',
     property: SOMEBODY_LEADS,
-    edit: ['lead.ts', 'return withGrace(office.quickMs, stop,', 'return race(stop,'],
+    edit: ['lead.ts', 'return withGrace(election.quickMs, stop,', 'return race(stop,'],
   },
   {
     name: 'a candidate that abandons its write after a lease',
@@ -166,7 +166,7 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
     name: 'a follower that takes an old answer for a new one',
     scene: 'no ping arrives for ten leases, and then the leader dies',
     property: SOMEBODY_LEADS,
-    edit: ['follower.ts', 'await this.#office.nextQuestion(epoch, signal)', '1'],
+    edit: ['follower.ts', 'await this.#election.nextQuestion(epoch, signal)', '1'],
   },
   {
     name: 'a follower that runs after one ping without a responder',
@@ -188,7 +188,7 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
     edit: [
       'lease.ts',
       'await this.renew(this.signal);',
-      "await this.renew(this.signal); await this.#office.note(0, 'began');",
+      "await this.renew(this.signal); await this.#election.note(0, 'began');",
     ],
   },
 ];

@@ -10,7 +10,7 @@ export type Plan = FastAccept | Round;
 
 /** The home fast-proposes the register. */
 interface FastAccept {
-  readonly type: 'fastAccept';
+  readonly type: 'fast-accept';
   readonly epoch: number;
   readonly name: string;
   readonly own: Proposal;
@@ -40,7 +40,7 @@ export function plansOf(config: ModelConfig, rules: Rules): readonly Plan[] {
   const plans = config.epochs.flatMap(({ fastAccepts, writers }, epoch): Plan[] => [
     ...Array.from({ length: fastAccepts }, (_, at): FastAccept => {
       const own = proposalOf(`opening ${at + 1} of epoch ${epoch}`);
-      return { type: 'fastAccept', epoch, name: NAME, own, isFirst: at === 0 };
+      return { type: 'fast-accept', epoch, name: NAME, own, isFirst: at === 0 };
     }),
     ...writers.map((by, at) => round(epoch, by, NAME, proposalOf(`write ${at + 1} of epoch ${epoch}`))),
   ]);

@@ -29,7 +29,7 @@ export class Voting {
     this.#changing = changing;
     this.#words = words;
     this.#prepares = tables.plans.map((plan) => {
-      if (plan.type === 'fastAccept') return -1;
+      if (plan.type === 'fast-accept') return -1;
       const { epoch, by, name, ballot } = plan;
       return tables.stores.sent.numberOf({ epoch, by, request: { type: 'prepare', name, ballot } });
     });
@@ -40,7 +40,7 @@ export class Voting {
       const proposed = state[this.#tables.atPlans + at] ?? -1;
       if (proposed > UNPROPOSED) this.#give(state, proposed - 1, steps);
       if (proposed !== UNPROPOSED) continue;
-      if (plan.type === 'fastAccept') this.#open(state, at, plan, steps);
+      if (plan.type === 'fast-accept') this.#open(state, at, plan, steps);
       else if (this.#tables.storeIn(state, plan.by).epoch >= plan.epoch) {
         this.#give(state, this.#prepares[at] ?? -1, steps);
         this.#propose(state, at, plan, steps);
@@ -71,7 +71,7 @@ export class Voting {
     return this.#rules.isFromHome({ ballot }, { member: memberOf(by), incarnation: ballot.incarnation }, home);
   }
 
-  #open(state: Int32Array, at: number, plan: Extract<Plan, { type: 'fastAccept' }>, steps: Steps): void {
+  #open(state: Int32Array, at: number, plan: Extract<Plan, { type: 'fast-accept' }>, steps: Steps): void {
     const { atPlans, stores } = this.#tables;
     const { epoch, isFirst, own } = plan;
     const replicas = this.#tables.chosenIn(state, epoch)?.replicas ?? [];

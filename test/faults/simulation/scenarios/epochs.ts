@@ -130,7 +130,7 @@ export const interruptedCopy: Scenario = async (scene) => {
 /** n3 misses the first write of an epoch, and restarts before it has read any journal there. */
 export const missedFirstWrite: Scenario = async (scene) => {
   await scene.start();
-  scene.lose({ to: 'n3', kind: ['pulled', 'fastAccept'] });
+  scene.lose({ to: 'n3', kind: ['pulled', 'fast-accept'] });
   scene.change('n2', { home: 'n2' });
   await scene.untilEpoch(1, 'n1', 'n2', 'n3');
   await scene.write('n2', 'a', 'x');

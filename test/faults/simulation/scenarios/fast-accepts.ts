@@ -34,9 +34,9 @@ export const partlyRefusedFastAccept: Scenario = async (scene) => {
 export const lateAnswersToAFastAccept: Scenario = async (scene) => {
   await scene.start();
   scene.lose({ kind: ['prepare', 'pull'] });
-  const late = scene.hold({ kind: 'fastAccepted' });
+  const late = scene.hold({ kind: 'fast-accepted' });
   await scene.write('n1', 'a', 'x');
-  const fastAccepts = scene.lose({ kind: 'fastAccept' });
+  const fastAccepts = scene.lose({ kind: 'fast-accept' });
   const second = scene.beginWrite('n1', 'b', 'y');
   await scene.untilMatched(fastAccepts);
   late.end();
@@ -48,7 +48,7 @@ export const missedFastAccept: Scenario = async (scene) => {
   await scene.start();
   await scene.write('n1', 'a', 'x');
   await scene.pass(3_000);
-  const missed = scene.lose({ to: 'n3', kind: 'fastAccept' });
+  const missed = scene.lose({ to: 'n3', kind: 'fast-accept' });
   await scene.write('n1', 'b', 'y');
   missed.end();
   await scene.write('n1', 'c', 'z');

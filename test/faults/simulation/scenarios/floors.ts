@@ -11,8 +11,8 @@ function untilFloorRaised(scene: Scene): Promise<void> {
 /** A fast accept of the home reaches n3 after n3 has raised its floor. */
 export const lateFastAcceptBelowTheFloor: Scenario = async (scene) => {
   await scene.start();
-  scene.lose({ from: 'n1', kind: ['fastAccept', 'prepare'] });
-  const late = scene.hold({ from: 'n1', to: 'n3', kind: 'fastAccept' });
+  scene.lose({ from: 'n1', kind: ['fast-accept', 'prepare'] });
+  const late = scene.hold({ from: 'n1', to: 'n3', kind: 'fast-accept' });
   await scene.write('n1', 'a', 'x');
   scene.host('n1').vanish();
   await untilFloorRaised(scene);
@@ -25,8 +25,8 @@ export const lateFastAcceptBelowTheFloor: Scenario = async (scene) => {
 function chosenWithoutTheActingLeader(lost: 'pull' | 'query'): Scenario {
   return async (scene) => {
     await scene.start();
-    scene.lose({ to: 'n2', kind: 'fastAccept' });
-    scene.lose({ to: 'n1', kind: 'fastAccepted' });
+    scene.lose({ to: 'n2', kind: 'fast-accept' });
+    scene.lose({ to: 'n1', kind: 'fast-accepted' });
     scene.lose({ from: 'n1', kind: 'prepare' });
     scene.lose({ kind: lost });
     await scene.write('n1', 'a', 'x');
@@ -44,7 +44,7 @@ export const undecidedVoteInAJournal = chosenWithoutTheActingLeader('query');
 /** n3 alone has accepted a value, and n2 has read the register as empty, before n2 raises the floor with n3. */
 export const voteThatAReadFoundEmpty: Scenario = async (scene) => {
   await scene.start();
-  scene.lose({ to: 'n2', kind: 'fastAccept' });
+  scene.lose({ to: 'n2', kind: 'fast-accept' });
   scene.lose({ from: 'n3', kind: 'held' });
   // The home crashes before it has saved its own vote.
   scene.host('n1').disk.commitDelayMs = 100;

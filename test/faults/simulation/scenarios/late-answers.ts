@@ -8,10 +8,10 @@ import type { Scenario } from '../scene.ts';
 /** The votes on the first fast accept of a process arrive during the first fast accept of the next one, which reaches nobody. */
 export const votesAcrossARestart: Scenario = async (scene) => {
   await scene.start();
-  const late = scene.hold({ to: 'n1', kind: ['fastAccepted', 'held'] });
+  const late = scene.hold({ to: 'n1', kind: ['fast-accepted', 'held'] });
   await scene.write('n1', 'a', 'x');
   await scene.restart('n1');
-  const fastAccepts = scene.lose({ kind: 'fastAccept' });
+  const fastAccepts = scene.lose({ kind: 'fast-accept' });
   const second = scene.beginWrite('n1', 'b', 'y');
   await scene.untilMatched(fastAccepts);
   late.end();
@@ -38,8 +38,8 @@ export const reportAcrossAFloor: Scenario = async (scene) => {
 export const votesAcrossASeal: Scenario = async (scene) => {
   await scene.start();
   scene.lose({ to: 'n1', kind: ['seal', 'requests', 'pull', 'held'] });
-  scene.lose({ to: 'n2', kind: 'fastAccept' });
-  const late = scene.hold({ to: 'n3', kind: 'fastAccept' });
+  scene.lose({ to: 'n2', kind: 'fast-accept' });
+  const late = scene.hold({ to: 'n3', kind: 'fast-accept' });
   await scene.write('n1', 'a', 'x');
   const choice = scene.hold({ from: 'n2', to: 'n3', kind: 'prepare' });
   scene.change('n2', { home: 'n2' });
@@ -54,7 +54,7 @@ export const votesAcrossASeal: Scenario = async (scene) => {
 /** The votes on a write arrive after its name was retired. */
 export const votesAcrossARetirement: Scenario = async (scene) => {
   await scene.start();
-  const late = scene.hold({ to: 'n1', kind: ['fastAccepted', 'held'] });
+  const late = scene.hold({ to: 'n1', kind: ['fast-accepted', 'held'] });
   await scene.write('n1', 'a', 'x');
   await scene.retire('n2', 'a');
   await scene.pass(1_000);
@@ -65,7 +65,7 @@ export const votesAcrossARetirement: Scenario = async (scene) => {
 /** The votes on one fast accept are lost. */
 export const lostVotesOnAFastAccept: Scenario = async (scene) => {
   await scene.start();
-  const votes = scene.lose({ kind: 'fastAccepted' });
+  const votes = scene.lose({ kind: 'fast-accepted' });
   await scene.write('n1', 'a', 'x');
   votes.end();
   await scene.expectService(['n1', 'n2']);

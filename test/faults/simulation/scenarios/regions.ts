@@ -8,7 +8,7 @@ import type { Scenario } from '../scene.ts';
 export const fastProposerLosesItsVote: Scenario = async (scene) => {
   await scene.start();
   await scene.pass(1_100);
-  scene.lose({ to: 'n2', kind: 'fastAccept' });
+  scene.lose({ to: 'n2', kind: 'fast-accept' });
   scene.host('n1').disk.commitDelayMs = 3_000;
   const write = scene.beginWrite('n3', 'a', 'x');
   await scene.pass(100);

@@ -51,7 +51,7 @@ export const erasureBeforeAFloor: Scenario = async (scene) => {
   await scene.start();
   const hasRaisedFloor = () => scene.host('n2').writesInOneRoundTrip;
   scene.lose({ to: 'n2', kind: 'decide' });
-  scene.lose({ from: 'n1', to: 'n2', kind: 'fastAccept' });
+  scene.lose({ from: 'n1', to: 'n2', kind: 'fast-accept' });
   const unheard = scene.lose({ from: 'n2', kind: 'pull' });
   await scene.write('n1', 'a', 'x');
   scene.host('n1').vanish();
@@ -88,7 +88,7 @@ export const erasureDuringATransfer: Scenario = async (scene) => {
 /** The home has voted for a value. It erases that vote while another write of the register waits to be fast-proposed. */
 export const erasureBeforeAFastAccept: Scenario = async (scene) => {
   await scene.start();
-  scene.lose({ to: 'n1', kind: ['fastAccepted', 'decide'] });
+  scene.lose({ to: 'n1', kind: ['fast-accepted', 'decide'] });
   scene.lose({ from: 'n1', kind: ['prepare', 'pull'] });
   scene.lose({ from: 'n1', kind: 'query', register: 'a' });
   await scene.writeAndGiveUp('n1', 'a', 'x');

@@ -35,7 +35,7 @@ export const catchUpAfterAnOverruledVote: Scenario = async (scene) => {
 /** An accept arrives after its acceptor has promised a higher ballot, and has restarted. */
 export const lateAccept: Scenario = async (scene) => {
   await scene.start();
-  scene.lose({ kind: ['pull', 'fastAccept', 'accept'] });
+  scene.lose({ kind: ['pull', 'fast-accept', 'accept'] });
   scene.world.network.cut(['n1'], ['n2']);
   const late = scene.hold({ from: 'n2', to: 'n3', kind: 'accept' });
   const first = scene.beginWrite('n2', 'a', 'x');
@@ -64,8 +64,8 @@ export const latePromise: Scenario = async (scene) => {
 /** Of five members, only n3 hears the proposers, and each of its answers arrives twice. */
 export const duplicatedAnswers: Scenario = async (scene) => {
   await scene.start();
-  scene.lose({ to: ['n1', 'n2', 'n4', 'n5'], kind: ['requests', 'fastAccept'] });
-  scene.duplicate({ from: 'n3', kind: ['replies', 'fastAccepted'] });
+  scene.lose({ to: ['n1', 'n2', 'n4', 'n5'], kind: ['requests', 'fast-accept'] });
+  scene.duplicate({ from: 'n3', kind: ['replies', 'fast-accepted'] });
   await scene.finish(scene.beginWrite('n1', 'a', 'x'), scene.beginWrite('n2', 'b', 'y'));
 };
 
@@ -85,7 +85,7 @@ export const repeatedOperation: Scenario = async (scene) => {
 /** A reader meets a vote that only the home has. */
 export const readOfALoneVote: Scenario = async (scene) => {
   await scene.start();
-  scene.lose({ from: 'n1', kind: ['fastAccept', 'prepare'] });
+  scene.lose({ from: 'n1', kind: ['fast-accept', 'prepare'] });
   await scene.write('n1', 'a', 'x');
   await scene.read('n1', 'a');
 };
@@ -106,7 +106,7 @@ export const readDuringARead: Scenario = async (scene) => {
 export const readDuringARound: Scenario = async (scene) => {
   await scene.start();
   scene.lose({ kind: 'pull' });
-  scene.lose({ from: 'n1', kind: ['fastAccept', 'prepare'] });
+  scene.lose({ from: 'n1', kind: ['fast-accept', 'prepare'] });
   await scene.write('n1', 'a', 'x');
   scene.lose({ to: 'n3', kind: 'query' });
   scene.lose({ to: 'n1', kind: 'prepare' });

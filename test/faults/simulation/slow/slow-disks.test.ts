@@ -118,7 +118,7 @@ test('a lost fast accept costs one phase timeout', () =>
   measure(AS_SHIPPED, async (scene) => {
     const { timeline, options } = scene.world;
     const startedMs = timeline.nowMs;
-    scene.lose({ kind: 'fastAccept' });
+    scene.lose({ kind: 'fast-accept' });
     const write = scene.beginWrite('n1', 'a', 'v');
     await scene.finish(write);
     expect((await write).outcome).toBe('won');

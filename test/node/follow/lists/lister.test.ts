@@ -150,12 +150,12 @@ test('an abandoned write makes no list read a journal again, and is listed once 
 
 test('the barrier begins where the member has followed in the background, with the registers that were open', async () => {
   const { own, peer, state, page } = startWorld();
-  await save(peer, VOTED, 'fastAccept');
+  await save(peer, VOTED, 'open');
   await save(peer, DECIDED, 'followed', 'later');
   await save(own, DECIDED, 'followed');
-  state.follows = [{ storeId: processOf('n2').storeId, commit: 2, undecided: ['fastAccept'] }];
-  state.chosen.add('fastAccept');
-  expect((await page()).names).toEqual(['followed', 'later', 'fastAccept']);
+  state.follows = [{ storeId: processOf('n2').storeId, commit: 2, undecided: ['open'] }];
+  state.chosen.add('open');
+  expect((await page()).names).toEqual(['followed', 'later', 'open']);
   expect(state.pulled).toEqual([2]);
 });
 

@@ -27,7 +27,7 @@ export const CUT_MS = 12_000;
 
 const codec = new PeerCodec();
 
-/** Returns the kind of a message, such as `fastAccept` or `reply: promised`. */
+/** Returns the kind of a message, such as `fast-accept` or `reply: promised`. */
 export function kindOf({ subject, bytes, headerBytes }: Published): string {
   if (subject.startsWith('register.')) return /write|read|decided/.exec(subject)?.[0] ?? subject;
   if (subject.startsWith('_register.@.queue.')) return 'check of queue groups';
@@ -36,7 +36,7 @@ export function kindOf({ subject, bytes, headerBytes }: Published): string {
   const message = codec.decode(bytes.subarray(headerBytes));
   if (message.type === 'requests') return message.requests[0]?.type ?? 'requests';
   if (message.type === 'replies') return `reply: ${message.replies[0]?.type ?? 'declined'}`;
-  return message.type === 'fastAccept' && message.fastAccept.writes.length === 0
+  return message.type === 'fast-accept' && message.fastAccept.writes.length === 0
     ? 'notice of chosen openings'
     : message.type;
 }
@@ -139,7 +139,7 @@ export function reconnectBesideCut(): SingleFault {
 function duringWrite(strike: (world: ServiceWorld) => void): SingleFault['arm'] {
   return (world, onStruck) => {
     const voted = new Promise<void>((resolve) => {
-      world.nats.delaysOf = (message) => void (kindOf(message) === 'fastAccepted' && resolve());
+      world.nats.delaysOf = (message) => void (kindOf(message) === 'fast-accepted' && resolve());
     });
     void voted.then(() => {
       world.nats.delaysOf = undefined;
