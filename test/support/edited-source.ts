@@ -19,7 +19,7 @@ export interface Edit {
 export function compiledStore(folder: string): string {
   const entry = join(folder, 'src/whole-store.ts');
   const exports = [
-    "export { writeBackup } from './admin/backup/backup-file.ts';",
+    "export { writeBackup } from './cli/admin/backup/backup-file.ts';",
     "export { openOutput } from './cli/export-output.ts';",
     "export { compactStore } from './store/compact.ts';",
     "export { initStore } from './store/init.ts';",
