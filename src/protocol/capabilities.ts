@@ -6,8 +6,8 @@
 /** Floors and retirement (`6-`), strict marks (`s`) and regions (`r`). Members of 0.10.0 use each only if all have it. */
 const REQUIRED = '6-sr';
 
-/** `v11` lets a later release tell 0.11 from 0.4 to 0.10, whose sessions are alike. */
-export const SESSION_PREFIX = `${REQUIRED}v11-`;
+/** `v` is no hexadecimal digit, so a later release can tell 0.11 from 0.4 to 0.10, whose sessions are alike. */
+export const SESSION_PREFIX = `${REQUIRED}v`;
 
 /** Returns whether a process lacks a capability that members rely on. Its votes and requests must not count. */
 export function isTooOld(session: string): boolean {

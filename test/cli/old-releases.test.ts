@@ -1,5 +1,3 @@
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { askCluster } from '../../src/cli/admin/cluster/present.ts';
 import { problemWithReleases } from '../../src/cli/admin/cluster/releases.ts';
@@ -51,15 +49,13 @@ async function startWorld(old: object = { member: 'o1', epoch: NO_EPOCH }) {
 
 test('tools that change or certify something refuse an old observer by name, until it is stopped', async () => {
   const { registers, stele, stop } = await startWorld();
-  const file = join(await temporaryDirectory(), 'rules.jsonl');
-  await writeFile(file, '{"retire":"users"}\n{"register":"a","value":1}\n');
   const changes = ['members add n2', 'members replace n1', 'members remove n1', 'members home n1', 'stream repair'];
-  const commands = [...changes, 'retire users --yes', `import ${file} --yes`, 'members verify', 'stream verify'];
+  const commands = [...changes, 'retire users --yes', 'members verify', 'stream verify'];
   for (const command of [...commands, 'retired']) {
     const refused = { code: 3, stdout: '', stderr: expect.stringContaining(NAMED) };
     expect(await stele(...command.split(' ')), command).toMatchObject(refused);
   }
-  expect([await registers.read('users.17'), await registers.find('a')]).toEqual(['ada', undefined]);
+  expect(await registers.read('users.17')).toBe('ada');
   await stop();
   expect(await stele('retire', 'users', '--yes')).toMatchObject({ code: 0 });
   await expect.poll(async () => (await stele('retired')).stdout, PATIENT).toMatch(/^n1 +member +erased/m);

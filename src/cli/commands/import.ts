@@ -123,7 +123,6 @@ async function importRegisters(file: string, flags: ImportFlags): Promise<number
     const target = { registers, connection, subjects: subjectsOf(flags.prefix), timeoutMs: flags.timeout };
     const rules = new ImportedRules({
       ...target,
-      inboxPrefix: flags.inboxPrefix,
       linesOfFile: isPipe ? undefined : linesOfFile,
       mayErase: flags.yes === true,
       sender: localSender(),

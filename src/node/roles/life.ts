@@ -84,11 +84,11 @@ export class Life {
   }
 }
 
-/** Draws the token that identifies a process: the capabilities of its release, and 64 random bits in hex. */
+/** Draws the token that identifies a process: the capabilities of its release, and 60 random bits in hex. Every message has it. */
 function newSession(random: Random): string {
   const word = () =>
     Math.floor(random() * 2 ** 32)
       .toString(16)
       .padStart(8, '0');
-  return SESSION_PREFIX + word() + word();
+  return SESSION_PREFIX + word().slice(1) + word();
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { formatLine, readLines } from '../../../src/cli/admin/export/lines.ts';
+import { formatLine, readImport, readLines } from '../../../src/cli/admin/export/lines.ts';
 import { LINE_BYTES_MAX, parseLine } from '../../../src/cli/admin/export/parse-line.ts';
 import { byteLines } from '../../../src/cli/admin/files/byte-lines.ts';
 import { temporaryDirectory } from '../../support/host.ts';
@@ -125,6 +125,15 @@ describe('a refusal names the line, the cause, and what to do:', () => {
     expect(await refusalOf(content)).toBe(
       `Line ${line} of ${file} is not a register: it is not text in UTF-8. Unpack a compressed file, and convert UTF-16 or Latin-1 with iconv -f <encoding> -t UTF-8. Nothing was written.`,
     );
+  });
+
+  test('a line in UTF-16 that is also too long', async () => {
+    await writeFile(file, `{"register":"a","value":"${'a'.repeat(2_200_000)}"}`, 'utf16le');
+    await expect(readImport(file, '', 1_048_576).next()).rejects.toThrow('it is not text in UTF-8.');
+  });
+
+  test('a backup', async () => {
+    expect(await refusalOf('stele backup 2\n')).toContain('it begins a backup. Use "stele restore" for that.');
   });
 });
 

@@ -71,7 +71,7 @@ describe('the release of a process', () => {
     const { peers, heartbeatOf, meet } = world();
     const credentials = { ...processOf('n2'), session: `6-sr${HEX}` };
     expect(await meet({ ...heartbeatOf('n2'), credentials })).toMatchObject([{ type: 'welcome' }]);
-    expect([peers.trusts(credentials), SESSION_PREFIX]).toEqual([true, '6-srv11-']);
+    expect([peers.trusts(credentials), SESSION_PREFIX]).toEqual([true, '6-srv']);
   });
 });
 

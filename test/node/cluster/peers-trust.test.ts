@@ -144,7 +144,7 @@ describe('heartbeats', () => {
     await hear(heartbeatOf('n2', {}, true));
     expect(writes).toEqual([]);
     await hear(heartbeatOf('n2', { incarnation: 4, session: 'later' }));
-    expect(writes.map(({ what }) => what)).toEqual(['n2 6-srv11-later 10']);
+    expect(writes.map(({ what }) => what)).toEqual(['n2 6-srvlater 10']);
   });
 
   test('that say a store may vote are kept: one that says it may not is an older state of it', async () => {

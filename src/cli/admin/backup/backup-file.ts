@@ -14,9 +14,9 @@ import { EntriesOfBackup } from './backup-pages.ts';
  * its length in 4 bytes. A length of 0 ends them, and a summary in JSON follows. A file without its summary is
  * incomplete. Format 2 is format 1 with rules of retirement, which a reader must not overlook.
  */
-const FORMAT = 'stele backup ';
-const FIRST_LINE = Buffer.from(`${FORMAT}1\n`);
-const FIRST_LINE_WITH_RULES = Buffer.from(`${FORMAT}2\n`);
+export const BACKUP_FORMAT = 'stele backup ';
+const FIRST_LINE = Buffer.from(`${BACKUP_FORMAT}1\n`);
+const FIRST_LINE_WITH_RULES = Buffer.from(`${BACKUP_FORMAT}2\n`);
 const LENGTH_BYTES = 4;
 /** The most that NATS carries in one message, 64 MiB. */
 const PAGE_BYTES_MAX = 67_108_864;
@@ -141,7 +141,7 @@ function lengthOf({ length }: Uint8Array): Buffer {
   return bytes;
 }
 
-const ANY_FIRST_LINE = new RegExp(`^${FORMAT}\\d[\\d\\n]`);
+const ANY_FIRST_LINE = new RegExp(`^${BACKUP_FORMAT}\\d[\\d\\n]`);
 
 /**
  * Checks the first line of a backup.

@@ -5,8 +5,6 @@ import { problemWithPattern } from '../../../common/contract/patterns.ts';
 import { asSender, coverOf, markAt, type Retirement, Retirements } from '../../../common/contract/retirement.ts';
 import { ask } from '../../../common/nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../../../common/nats-libraries/nats-errors.ts';
-import { askIfPossible } from '../cluster/present.ts';
-import { requireSupported } from '../cluster/releases.ts';
 import { type Cluster, wouldBeStrict } from './mark-forms.ts';
 import { isRule, type Line, type LongLine } from './parse-line.ts';
 import { formatRule, markOf } from './rule-lines.ts';
@@ -18,7 +16,6 @@ const PROBE = '{"probe":true}';
 
 interface ImportTarget extends Cluster {
   readonly registers: RegisterClient;
-  readonly inboxPrefix?: string | undefined;
   /** Reads the input again. Undefined if it can be read only once. */
   readonly linesOfFile: (() => AsyncIterable<Line | LongLine> | readonly Line[]) | undefined;
   /** Whether the rules may erase registers that the cluster has. */
@@ -57,15 +54,13 @@ export class ImportedRules {
   /**
    * Checks all rules, and then applies them.
    * @param meaning the consequence of a refusal, as a sentence.
-   * @throws RefusedError if NATS does not permit one of them, or a member runs an unsupported release.
+   * @throws RefusedError if NATS does not permit one of them.
    * @throws BadInputError if they would erase registers without consent, or leave retired names open.
    */
   async apply(lines: readonly Retirement[], meaning: string): Promise<void> {
     const asked = this.#reduced(lines);
     if (asked.length === 0) return;
-    const { connection, subjects, inboxPrefix, mayErase } = this.#target;
-    if (this.#applied.size === 0)
-      requireSupported(await askIfPossible(connection, { prefix: subjects.prefix, inboxPrefix }), meaning);
+    const { mayErase } = this.#target;
     await forAll(asked, ({ name }) => this.#probe(name, meaning));
     const rules = await this.#asTheyWouldApply(asked, meaning);
     if (!mayErase) await this.#requireNoRegisters(rules, meaning);

@@ -5,6 +5,7 @@ import { memberSlices } from '../../../common/contract/json-slices.ts';
 import { problemWithBlanksAround, problemWithName, problemWithOpId } from '../../../common/contract/names.ts';
 import { parseRetirement, problemWithRepeats, type Retirement } from '../../../common/contract/retirement.ts';
 import { asError } from '../../../common/thrown.ts';
+import { BACKUP_FORMAT } from '../backup/backup-file.ts';
 import { problemWithEncoding, problemWithOrigin } from './other-stores.ts';
 
 /** A register in a line of an export. */
@@ -71,6 +72,7 @@ const HEAD_BYTES = 4_096;
  */
 export function longLineOf(line: Buffer, number: number, excess: string): LongLine | string {
   const head = line.toString('utf8', 0, HEAD_BYTES).trimStart();
+  if (head.includes('\0')) return NOT_UTF8;
   const tooLong = `${excess}, the limit for a line with this max_payload of NATS.`;
   if (!head.startsWith('{')) return head.startsWith('[') ? LIST : `it ${tooLong}`;
   const [, name = ''] = /^\{\s*"register"\s*:\s*"([^"]*)"/.exec(head) ?? [];
@@ -111,6 +113,7 @@ function jsonOf(line: Buffer): Json | string | undefined {
     // ASCII in UTF-16 is valid UTF-8, with a NUL beside each character.
     if (text === undefined || text.includes('\0')) return NOT_UTF8;
     if (text.trimStart().startsWith('[')) return LIST;
+    if (text.startsWith(BACKUP_FORMAT)) return 'it begins a backup. Use "stele restore" for that.';
     return `it is not JSON (${reasonIn(error)}). Each line is one register, such as {"register":"orders.17","value":1}.`;
   }
 }

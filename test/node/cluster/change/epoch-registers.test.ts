@@ -39,7 +39,7 @@ describe('the registers of an epoch', () => {
   test('bring every part of a state transfer to the store that takes it, as decided', async () => {
     const { store, registers, take } = world();
     const names = await registers.writeTransferredState(1, REGISTERS, STEP);
-    expect(names).toEqual(['_epoch.1.6-srv11-session-of-n1.1', '_epoch.1.6-srv11-session-of-n1.2']);
+    expect(names).toEqual(['_epoch.1.6-srvsession-of-n1.1', '_epoch.1.6-srvsession-of-n1.2']);
     expect(await take(names)).toBe(true);
     expect(Object.entries(store.states).map(([name, held]) => ({ name, ...held }))).toEqual(REGISTERS);
   });
