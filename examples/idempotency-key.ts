@@ -10,7 +10,7 @@ const key = `payments.cart-${Date.now()}`;
 
 async function pay(click: string): Promise<void> {
   const receipt = await withIdempotencyKey(registers, key, async () => {
-    console.log(`${click}: the handler runs`); // Maybe more than once: the bank has to know the key as well.
+    console.log(`${click}: the handler runs`); // Once, unless this process dies: tell the bank the key too.
     return { paid: 20, receipt: `of the ${click}` };
   });
   console.log(`${click}: ${JSON.stringify(receipt)}`);

@@ -55,6 +55,9 @@ const MIRROR_BYTES_MAX = 100_000_000;
 /** The longest time that writes wait for a reader of new decisions to find its start. */
 const READER_START_MS = 500;
 
+/** The key of a method for the recipes, which repeat this name, since they import nothing internal. */
+export const DELAY_DISPOSAL = Symbol.for('stele.delayDisposal');
+
 /** The parts that all registers over one connection share, typed or not. */
 export interface Shared {
   readonly connection: Connection;
@@ -65,6 +68,8 @@ export interface Shared {
   readonly newOpId: () => string;
   /** Functions that end the open subscriptions. A subscription that waits for a result fails with the error. */
   readonly subscriptions: Set<(error: unknown) => void>;
+  /** The calls of recipes that disposal waits for: those of this client first, then those of each that it mirrors. */
+  readonly calls: readonly [Set<Promise<void>>, ...Set<Promise<void>>[]];
   /** The starts of readers of new decisions, which writes wait for. */
   readonly startingReaders: Set<Promise<void>>;
 }
@@ -237,7 +242,8 @@ export class Client implements RegisterClient {
     assertBytes('bytesMax', bytesMax);
     const cache = new DecidedCache(bytesMax);
     const operations = this.#shared.operations.withCache(cache);
-    const mirror = new Client({ ...this.#shared, operations, subscriptions: new Set() }, this.#shape);
+    const calls = [new Set<Promise<void>>(), ...this.#shared.calls] as const;
+    const mirror = new Client({ ...this.#shared, operations, subscriptions: new Set(), calls }, this.#shape);
     const letGo = this.#hold(() => void mirror[Symbol.asyncDispose]());
     mirror.#shared.subscriptions.add(letGo);
     await mirrorInto(cache, this.#shared.connection, { ...published, hold: mirror.#hold }).catch((error: unknown) => {
@@ -276,7 +282,17 @@ export class Client implements RegisterClient {
     return #shared in this && Object(this.#shared.connection)[IS_OUTAGE_LASTING]?.() === true;
   }
 
+  [DELAY_DISPOSAL](ended: Promise<void>): void {
+    for (const calls of this.#shared.calls) {
+      calls.add(ended);
+      void ended.then(() => calls.delete(ended));
+    }
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
+    // A running handler may need its waits, and its result needs the connection, which is usually closed next.
+    const [calls] = this.#shared.calls;
+    if (calls.size > 0) await Promise.all(calls);
     const error = new RefusedError(503, 'These registers were disposed, so the wait has ended.');
     for (const end of [...this.#shared.subscriptions]) end(error);
   }

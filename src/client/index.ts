@@ -74,6 +74,7 @@ export function createClient(
     codec,
     newOpId: createOpIds(),
     subscriptions: new Set(),
+    calls: [new Set()],
     startingReaders: new Set(),
   });
 }

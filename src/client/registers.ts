@@ -27,8 +27,8 @@ import type { Decisions, Watch } from './subscriptions.ts';
 export type Many<Item> = Iterable<Item> | AsyncIterable<Item>;
 
 /**
- * Write-once registers over NATS. Disposing of them ends all watches, readers of the stream and waits, and leaves the
- * connection open.
+ * Write-once registers over NATS. Disposing of them waits for running handlers, as `drainIdempotency` does. Then it ends
+ * all watches, readers of the stream and waits, and leaves the connection open.
  */
 export interface Registers<Input = unknown, Value = unknown> extends AsyncDisposable {
   /**

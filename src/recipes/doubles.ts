@@ -29,3 +29,12 @@ export function isOutageLasting(registers: Registers): boolean {
     return false;
   }
 }
+
+/** Makes the disposal of a client wait for a promise that never rejects. */
+export function delayDisposal(registers: Registers, ended: Promise<void>): void {
+  try {
+    Object(registers)[Symbol.for('stele.delayDisposal')]?.(ended);
+  } catch {
+    // A proxy of the registers may expect only names.
+  }
+}

@@ -3,33 +3,40 @@ import { type Decided, type Registers, ValueError, type WriteOutcome } from '../
 import { assertFunction } from './arguments.ts';
 import { bytesAs, classInOpId, classOfBytes, opIdWith } from './bytes.ts';
 import { snapshotOf, untyped } from './doubles.ts';
-import { afterEffect, repeated } from './outages.ts';
+import type { HeldLease } from './idempotent/held-lease.ts';
+import { LEASE } from './idempotent/options.ts';
+import { type Turn, takeTurn } from './idempotent/turns.ts';
+import { tracked } from './in-progress.ts';
+import { afterEffect, mayPass, repeated } from './outages.ts';
 import { sentenceOfLoss, whyNeverWritten, withPlainZeros } from './results.ts';
 
-/** The tries to write a result. They are few, because calling again is safe. */
+/** The tries to write a result that a call waits for. They are few, because calling again is safe. */
 const TRIES_MAX = 3;
 const UNWRITTEN_MAX = 1_000;
 
 /** The register of a key. A note that typed registers have rejected has no `winner`. */
 type Found = Pick<Decided, 'name' | 'value' | 'bytes'> & { readonly winner?: string };
 
+/** Repeats a write through an outage. */
+type Persist = (write: () => Promise<WriteOutcome>) => Promise<WriteOutcome>;
+
 /** The results that could not be written, by their keys. The next call writes its result, and runs no handler. */
 const unwrittenOf = new WeakMap<Registers, LRUCache<string, { readonly result: unknown }>>();
 
 /**
- * Runs a handler under an idempotency key. Every call with the key returns the first result that was written, even if
- * it ran the handler itself.
+ * Runs a handler under an idempotency key, in one of all calls with that key. The others wait, and get its result. The
+ * result is in the register `key`, and the claims are below `<key>.claim`.
  *
- * The handler can run more than once: two calls may start before either has a result, or a process may die before it
- * writes its result. So pass the key to the systems that the handler changes. If the handler throws, the next call runs
- * it again. Use a new key for each request: a second request with the same key gets the result of the first.
+ * If the handler throws, the next call runs it again. So it does after 30 seconds if the runner has died or is cut off,
+ * and after an hour if the handler has not ended. So pass the key to the systems that the handler changes. Use a new key
+ * for each request: a second request with the same key gets the result of the first.
  * @param handler Its result is JSON or bytes, at most 65,536 bytes; null if there is none. Every call gets the
  * stored form, in which a `Date` is text.
  * @throws ValueError if the handler ran, now or earlier, but its result cannot be stored. It does not run again.
- * @throws UnknownOutcomeError if the handler ran, and three tries did not store its result. The next call with these
- * registers stores it.
+ * @throws UnknownOutcomeError if the handler ran, and three tries did not store its result. This process keeps
+ * trying.
  * @throws RefusedError if NATS denies the write of the result. Its message says that the handler ran.
- * @throws the errors of the handler, `Registers.find` and `Registers.write`. Calling again is safe.
+ * @throws the errors of the handler, `Registers.find`, `Registers.write` and `Registers.waitFor`. Calling again is safe.
  * @example
  * const receipt = await withIdempotencyKey(registers, `payments.${key}`, () => charge(card, amount, key));
  */
@@ -39,25 +46,53 @@ export async function withIdempotencyKey<Result extends NonNullable<unknown> | n
   handler: () => Promise<Result>,
 ): Promise<Result> {
   assertFunction('The handler', handler);
-  const kept = (await registers.find(key).catch(noteIn)) ?? (await runAndKeep(registers, key, handler));
+  const kept = await tracked(registers, withIdempotencyKey, LEASE.leaseMs, () => findOrRun(registers, key, handler));
   unwrittenOf.get(registers)?.delete(key);
   return resultIn(kept) as Result;
 }
 
-async function runAndKeep(registers: Registers, key: string, handler: () => Promise<unknown>): Promise<Found> {
-  const { result } = unwrittenOf.get(registers)?.get(key) ?? { result: await handler() };
+async function findOrRun(registers: Registers, key: string, handler: () => Promise<unknown>): Promise<Found> {
+  for (;;) {
+    const found = await registers.find(key).catch(noteIn);
+    if (found !== undefined) return found;
+    const unwritten = unwrittenOf.get(registers)?.get(key);
+    if (unwritten !== undefined) return await keepOrRemember(registers, key, unwritten.result);
+    const turn = await takeTurn(registers, key);
+    if (turn !== undefined) return await run(registers, key, handler, turn).finally(() => turn.lease.letGo());
+  }
+}
+
+async function run(registers: Registers, key: string, handler: () => Promise<unknown>, turn: Turn): Promise<Found> {
+  let result: unknown;
   try {
-    return await keep(registers, key, result).catch(noteIn);
+    ({ result } = unwrittenOf.get(registers)?.get(key) ?? { result: await handler() });
+  } catch (error) {
+    await turn.release();
+    throw error;
+  }
+  return await keepOrRemember(registers, key, result, turn.lease);
+}
+
+async function keepOrRemember(registers: Registers, key: string, result: unknown, lease?: HeldLease): Promise<Found> {
+  try {
+    return await keep(registers, key, result, (write) => repeated(write, (tries) => tries < TRIES_MAX)).catch(noteIn);
   } catch (error) {
     const unwritten = unwrittenOf.get(registers) ?? new LRUCache({ max: UNWRITTEN_MAX });
     unwrittenOf.set(registers, unwritten.set(key, { result }));
+    // Other processes do not know the result, and would run the handler again.
+    if (lease !== undefined && mayPass(error)) lease.keepFor(keep(registers, key, result, unawaited(lease)));
     throw afterEffect(error, `The handler for ${key} ran, but its result may not be stored yet.`);
   }
 }
 
+/** Repeats a write for as long as a lease can last, and keeps no process alive between the tries. */
+function unawaited(lease: HeldLease): Persist {
+  const isWanted = () => performance.now() < lease.untilMs;
+  return (write) => repeated(write, isWanted, () => false);
+}
+
 /** Writes a result, or a note that says why it cannot be kept. */
-async function keep(registers: Registers, key: string, result: unknown): Promise<Found> {
-  const persist = (write: () => Promise<WriteOutcome>) => repeated(write, (tries) => tries < TRIES_MAX);
+async function keep(registers: Registers, key: string, result: unknown, persist: Persist): Promise<Found> {
   try {
     const bytesClass = classOfBytes(result);
     const value = await snapshotOf(registers, key, withPlainZeros(result));

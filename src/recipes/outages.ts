@@ -4,6 +4,11 @@ import { RefusedError, SteleError, UnknownOutcomeError } from '../index.ts';
 
 const RETRY_PAUSE_MS = 250;
 
+/** Returns whether a call that failed with this error may succeed later. */
+export function mayPass(error: unknown): error is SteleError {
+  return SteleError.is(error) && error.isRetryable;
+}
+
 /**
  * Repeats the write of a result while its error is retryable. Each try must have a new operation id: under an id that is
  * in doubt, the client reports even a value that is too large as unknown.
@@ -19,7 +24,7 @@ export async function repeated<Outcome>(
     try {
       return await write();
     } catch (error) {
-      if (!(SteleError.is(error) && error.isRetryable && isWanted(tries, error))) throw error;
+      if (!(mayPass(error) && isWanted(tries, error))) throw error;
     }
     // The first retry needs no timer, which a test may have faked.
     if (tries === 1) continue;

@@ -1,3 +1,4 @@
+import { DELAY_DISPOSAL } from '../client/client.ts';
 import type { Connection } from '../client/connection.ts';
 import { createClient } from '../client/index.ts';
 import type { RegistersOptions } from '../client/options.ts';
@@ -82,6 +83,8 @@ export function createTestRegisters(
       globals.shift(durationMs);
       await time.follow(0);
     },
+    // These registers end with their test, which may leave a handler hanging to act out a crash.
+    [DELAY_DISPOSAL]: () => undefined,
     async [Symbol.asyncDispose]() {
       time.stop();
       globals.restore();

@@ -98,7 +98,8 @@ describe('withIdempotencyKey', () => {
     'returns the bytes %o in their class, and stores them as they are',
     async (bytes) => {
       expect(await thrice(idempotent, bytes)).toStrictEqual(Array(3).fill(bytes));
-      expect(world.member.writes.map(({ value }) => value)).toEqual([Buffer.from(new Uint8Array(bytes))]);
+      const claim = expect.any(Buffer);
+      expect(world.member.writes.map(({ value }) => value)).toEqual([claim, Buffer.from(new Uint8Array(bytes))]);
     },
   );
 

@@ -95,7 +95,8 @@ test('the stored form stays as it is, with all registers of a key below one name
   const { id } = await call(() => 'done');
   expect(id).toBe(sha256('["pay","ann","cart-17"]'));
   expect(await names()).toEqual([`pay.${id}.1`, `pay.${id}.2`]);
-  const claim = { type: 'claim', attempt: 1, fingerprint: sha256('{"amount":20}'), startedMs: 5, leaseMs: 30_000 };
+  const lease = { leaseMs: 3_600_000, termMs: 30_000 };
+  const claim = { type: 'claim', attempt: 1, fingerprint: sha256('{"amount":20}'), startedMs: 5, ...lease };
   expect(await registers.read(`pay.${id}.1`)).toEqual({ 'stele/recipes': claim });
   expect(await registers.read(`pay.${id}.2`)).toEqual({ result: 'done' });
 });
@@ -160,7 +161,7 @@ test.each([
   ['throws', 'before', fail],
   ['throws', 'after', fail],
 ])('a slow runner that %s %s its successor gets the result of the successor', async (_, when, ending) => {
-  const slow = await startSlow({ leaseMs: 20 });
+  const slow = await startSlow({ leaseMs: 20, leaseMsMax: 20 });
   const successor = await startSlow();
   const [first, second] = [() => slow.end(ending()), () => successor.end('successor')];
   (when === 'before' ? first : second)();
@@ -171,7 +172,10 @@ test.each([
 });
 
 test('a slow runner that nobody took over keeps its result', async () => {
-  expect(await call(() => sleep(20, 'slow'), { leaseMs: 1 })).toMatchObject({ result: 'slow', isReplay: false });
+  expect(await call(() => sleep(20, 'slow'), { leaseMs: 1, leaseMsMax: 1 })).toMatchObject({
+    result: 'slow',
+    isReplay: false,
+  });
 });
 
 /** Sets the wall clock ahead. */

@@ -28,13 +28,13 @@ beforeAll(async () => {
 afterAll(() => cluster?.stop());
 
 /** Registers whose first writes are not answered: they are carried out, and the caller does not hear of it. */
-function unansweredFor(writes: number, timeoutMs: number = PATIENT.timeoutMs): Registers {
+function unansweredFor(writes: number, timeoutMs: number = PATIENT.timeoutMs, ending = ''): Registers {
   let left = writes;
   const connection: typeof cluster.connection = Object.create(cluster.connection, {
     request: {
       value: async (...request: Parameters<typeof connection.request>) => {
         const answer = await unhurried(cluster.connection).request(...request);
-        if (!request[0].includes('.write.') || left === 0) return answer;
+        if (!request[0].includes('.write.') || !request[0].endsWith(ending) || left === 0) return answer;
         left -= 1;
         throw new NatsError('the answer was lost', ErrorCode.Timeout);
       },
@@ -67,21 +67,6 @@ describe('claim', () => {
 });
 
 describe('withIdempotencyKey', () => {
-  test('gives the first result to two calls that both ran the handler', async () => {
-    let runs = 0;
-    const handler = async () => {
-      runs += 1;
-      const receipt = runs;
-      // Both calls are in here before either has a result.
-      await expect.poll(() => runs).toBe(2);
-      return { receipt };
-    };
-    const [one, other] = await Promise.all([1, 2].map(() => withIdempotencyKey(registers, 'payments.1', handler)));
-    expect(one).toEqual(other);
-    expect(await withIdempotencyKey(registers, 'payments.1', handler)).toEqual(one);
-    expect(runs).toBe(2);
-  });
-
   test('keeps nothing of a handler that threw, and runs it again', async () => {
     const failing = () => Promise.reject(new Error('declined'));
     await expect(withIdempotencyKey(registers, 'payments.2', failing)).rejects.toThrow('declined');
@@ -90,7 +75,7 @@ describe('withIdempotencyKey', () => {
   });
 
   test('gives the result of a call that never heard of its own, and runs nothing', async () => {
-    const unheard = withIdempotencyKey(unansweredFor(100, 300), 'payments.3', async () => 'first');
+    const unheard = withIdempotencyKey(unansweredFor(100, 300, 'payments.3'), 'payments.3', async () => 'first');
     expect(await caught(unheard)).toBeInstanceOf(UnknownOutcomeError);
     const again = () => Promise.reject(new Error('it ran again'));
     expect(await withIdempotencyKey(registers, 'payments.3', again)).toBe('first');

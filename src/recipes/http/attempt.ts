@@ -1,3 +1,4 @@
+import { TIMER_MS_MAX } from '../in-progress.ts';
 import type { Answer } from './responses.ts';
 
 /*
@@ -8,16 +9,15 @@ import type { Answer } from './responses.ts';
  * - A key is freed only once the handler has ended, as far as its promises tell.
  */
 
-/** The time that is left of a lease when a response of unknown origin is stored, so that no retry takes over first. */
+/** A response of unknown origin is stored this long before an attempt is over, when a drain may stop waiting. */
 const MARGIN_MS_MAX = 2_000;
-export const TIMER_MS_MAX = 2_147_483_647;
 
-/** One run of a handler. Without an outcome, it keeps its key until the lease is over. */
+/** One run of a handler. Its lease is renewed until it has an outcome, also after it is `over`. */
 export class Attempt {
   readonly outcome: Promise<Answer>;
-  /** Resolves with the outcome or the end of the lease, whichever comes first. */
+  /** Resolves with the outcome or after `patienceMs`, whichever comes first. */
   readonly over: Promise<unknown>;
-  /** Resolves shortly before the lease ends, unless there is an outcome by then. */
+  /** Resolves shortly before `patienceMs` has passed, unless there is an outcome by then. */
   readonly nearlyOver: Promise<void>;
   readonly #isKept: (response: Answer) => boolean;
   readonly #onEnd: (() => void)[] = [];
@@ -26,22 +26,23 @@ export class Attempt {
   #isCutShort = false;
   #fallback: Promise<Answer> | undefined;
   #confirmed: Promise<Answer> | undefined;
+  #freeing: Promise<Answer> | undefined;
   #pending = 0;
 
   /** @param isKept returns whether a response would be stored, and not free its key. */
-  constructor(leaseLeftMs: number, isKept: (response: Answer) => boolean) {
+  constructor(patienceMs: number, isKept: (response: Answer) => boolean) {
     this.#isKept = isKept;
     this.outcome = new Promise((resolve) => {
       this.#resolve = resolve;
     });
-    const marginMs = Math.min(leaseLeftMs / 4, MARGIN_MS_MAX);
+    const marginMs = Math.min(patienceMs / 4, MARGIN_MS_MAX);
     let timer: ReturnType<typeof setTimeout>;
     let end!: () => void;
     this.over = new Promise<void>((resolve) => {
       end = () => resolve(clearTimeout(timer));
     });
     this.nearlyOver = new Promise((resolve) => {
-      timer = after(leaseLeftMs - marginMs, () => {
+      timer = after(patienceMs - marginMs, () => {
         timer = after(marginMs, end);
         resolve();
       });
@@ -56,6 +57,11 @@ export class Attempt {
   /** Whether the handler learnt of its client's disconnect before it responded, so that the body may lack its end. */
   get isCutShort(): boolean {
     return this.#isCutShort;
+  }
+
+  /** Whether the last response is of unknown origin and would free the key, and no promise of the handler is pending. */
+  get seemsGivenUp(): boolean {
+    return !this.#hasOutcome && this.#pending === 0 && this.#freeing !== undefined && this.#freeing === this.#fallback;
   }
 
   noteDisconnect(): void {
@@ -79,17 +85,19 @@ export class Attempt {
 
   /**
    * Notes a response of unknown origin, in place of any earlier one.
-   * @param mayBeTimeout whether to wait for the handler's own until the lease ends, and not only while it is running.
+   * @param mayBeTimeout whether to wait for the handler's own until the attempt is nearly over, and not only while it is running.
    */
   fallBackOn(response: Answer | Promise<Answer>, mayBeTimeout: boolean): void {
     const fallback = Promise.resolve(response);
     const take = () => this.#fallback === fallback && this.takeFallback();
     this.#fallback = fallback;
     if (!this.#hasOutcome) this.#confirmed = undefined;
-    // The end of the lease frees the key anyway, and until then the handler may give a response that is kept.
-    Promise.all([fallback, this.nearlyOver])
-      .then(([kept]) => this.#isKept(kept) && take())
-      .catch(() => undefined);
+    const decide = async (given: Answer) => {
+      if (this.#isKept(given)) await this.nearlyOver.then(take);
+      // The end of the lease frees the key, and until then the handler may give a response that is kept.
+      else if (this.#fallback === fallback) this.#freeing = fallback;
+    };
+    fallback.then(decide).catch(() => undefined);
     if (!mayBeTimeout) void this.ended().then(take);
   }
 

@@ -2,11 +2,13 @@ import type { Registers } from '../../index.ts';
 import { call } from '../idempotent/call.ts';
 import type { KeyedRequest } from '../idempotent/chains.ts';
 import { type Fingerprints, fingerprintOf, fingerprintOfTexts } from '../idempotent/fingerprint.ts';
+import type { HeldLease } from '../idempotent/held-lease.ts';
 import { badOption, type IdempotentRun } from '../idempotent/options.ts';
+import { NotKept } from '../idempotent/steps.ts';
+import { tracked } from '../in-progress.ts';
 import { warnIfUnset } from '../warnings.ts';
 import { Attempt } from './attempt.ts';
 import { fingerprintsOf } from './bodies.ts';
-import { track } from './drain.ts';
 import type { Exchange } from './exchange.ts';
 import { forwardLiteralKey, keyMeantBy, literalKeyIn } from './keys.ts';
 import { type HttpIdempotencyOptions, parseHttpOptions } from './options.ts';
@@ -89,12 +91,8 @@ export class Guard<Args extends unknown[]> {
     } catch (error) {
       if (!(error instanceof BodyTooLarge && passesLargeBodies)) throw error;
     }
-    const untrack = track(this.#registers, this, settings.waitMs + settings.leaseMsMax);
-    try {
-      return await this.#identifyAndAnswer(visit);
-    } finally {
-      untrack();
-    }
+    const limitMs = settings.waitMs + settings.patienceMs;
+    return await tracked(this.#registers, this, limitMs, () => this.#identifyAndAnswer(visit));
   }
 
   async #identifyAndAnswer(visit: Visit<Args>): Promise<Answer | undefined> {
@@ -118,14 +116,14 @@ export class Guard<Args extends unknown[]> {
   async #runOrReplay(visit: Visit<Args>, request: KeyedRequest): Promise<Answer | undefined> {
     const { settings } = this.#options;
     let letGo: (() => void) | undefined;
-    const handler = (run: IdempotentRun, leaseLeftMs: number) => {
+    const handler = (run: IdempotentRun, lease: HeldLease) => {
       letGo = setRun(visit.exchange.identities, run, { settings, caller: request.caller, key: request.key });
-      return this.#run(visit, run, leaseLeftMs);
+      return this.#run(visit, run, lease);
     };
     const releases = (error: unknown) => error instanceof Release || error instanceof Abandoned;
     try {
       const { result, isReplay } = await call(this.#registers, settings, { handler, releases, ...request });
-      if (isReplay) return replayOf(result, visit.preset ?? visit.exchange.presetHeaders());
+      if (isReplay) return replayOf(result as Uint8Array, visit.preset ?? visit.exchange.presetHeaders());
     } catch (error) {
       if (!(error instanceof Release)) throw error;
     } finally {
@@ -135,22 +133,27 @@ export class Guard<Args extends unknown[]> {
   }
 
   /** Runs the handler, and returns what to store. @throws Release once a handler whose key is to be freed has ended. */
-  async #run(visit: Visit<Args>, run: IdempotentRun, leaseLeftMs: number): Promise<Uint8Array> {
+  async #run(visit: Visit<Args>, run: IdempotentRun, lease: HeldLease): Promise<Uint8Array | NotKept> {
     const { settings, isReleasing, isReplayed, isNamed } = this.#options;
     const { exchange } = visit;
     if (exchange.isAnswered()) throw new Abandoned();
     const isKept = (response: Answer) => !response.isUnrouted && !isReleasing(response);
-    const attempt = new Attempt(leaseLeftMs, isKept);
+    const attempt = new Attempt(settings.patienceMs - lease.ageMs, isKept);
+    lease.limitBy(() => (attempt.seemsGivenUp ? settings.patienceMs : undefined));
     visit.preset = exchange.presetHeaders();
     const outcome = exchange.run(run, attempt);
     visit.outcome = outcome;
     const own = await attempt.toStore(outcome).catch((error: unknown) => {
       warnIfResponse(error);
       if (settings.releaseOnError || isReleasing(responseFor(error))) return undefined;
+      // The error may be that of a later timeout, whose handler is still running.
+      lease.keepFor(attempt.ended());
       throw error;
     });
-    const isPart = attempt.isCutShort && own !== undefined && own.status < 400;
-    if (own !== undefined && isKept(own) && !isPart) return bytesOf(own, visit.preset, isReplayed, isNamed);
+    if (own !== undefined && isKept(own)) {
+      if (attempt.isCutShort && mayBePart(own)) return new NotKept('its client left, and the body may lack its end');
+      return bytesOf(own, visit.preset, isReplayed, isNamed);
+    }
     // Most handlers end at once, so their clients find the key free. Others may be waiting for their response to leave.
     const timer = setTimeout(() => visit.answerEarly(outcome), 0);
     await attempt.ended();
@@ -173,6 +176,12 @@ export class Guard<Args extends unknown[]> {
       raw: raw && (await ofRequest(raw)),
     };
   }
+}
+
+/** Returns whether a response is a success whose body was streamed or is missing. */
+function mayBePart({ status, body, form, isOnePiece }: Answer): boolean {
+  const isWhole = body.length > 0 && (isOnePiece || form === 'text' || form === 'bytes');
+  return status < 300 && status !== 204 && !isWhole;
 }
 
 /** Returns the path and the query in their normal form, which most paths have already. */

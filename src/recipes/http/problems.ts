@@ -41,7 +41,8 @@ const REUSED: HttpProblem = {
 const NOT_KEPT: HttpProblem = {
   status: 500,
   title: 'Internal Server Error',
-  detail: 'The request was carried out, but its response is too large to keep. Do not send it again with a new key.',
+  detail:
+    'The request was carried out, but its response is incomplete or too large to keep. Do not send it again with a new key.',
 };
 const UNAVAILABLE: HttpProblem = {
   status: 503,
@@ -120,7 +121,7 @@ export function warnOfSkippedHooks(route: string): void {
 /** Warns that the end of a response of unknown origin has been hidden from a listener for a whole lease. */
 export function warnOfWaiting(): void {
   warnOnce(
-    "The idempotency middleware could not tell a response from a timeout's, so a listener for its finish or close waited until the lease was nearly over. If requests queue behind that listener, their leases can expire, and a handler can run twice. If a pool or a queue responds, wrap its callback or job in AsyncResource.bind, or await its result and respond in the handler.",
+    "The idempotency middleware could not tell a response from a timeout's, so a listener for its finish or close waited for nearly a whole lease. Requests that queue behind that listener wait as long. If a pool or a queue responds, wrap its callback or job in AsyncResource.bind, or await its result and respond in the handler.",
   );
 }
 

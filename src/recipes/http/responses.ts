@@ -13,6 +13,8 @@ export interface HttpResponse {
 export interface Answer extends HttpResponse {
   /** Whether it is the 404 for a path without a route, which another copy of the service may have. */
   readonly isUnrouted?: boolean;
+  /** Whether a response of Node got its whole body in the call of `end`. */
+  readonly isOnePiece?: boolean;
   /** How a handler of Fastify sent the body. `raw` is through the response of Node, past the hooks. */
   readonly form?: 'none' | 'text' | 'bytes' | 'stream' | 'raw' | undefined;
   /** The headers that the `onSend` hooks of Fastify have set or changed. In a replay, they replace what those set. */

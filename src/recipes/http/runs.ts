@@ -1,5 +1,5 @@
 import { BadInputError } from '../../index.ts';
-import type { IdempotentRun, Settings } from '../idempotent/options.ts';
+import { type IdempotentRun, runOf, type Settings } from '../idempotent/options.ts';
 
 interface HeldKey {
   readonly settings: Settings;
@@ -11,8 +11,8 @@ interface HeldKey {
 const runs = new WeakMap<object, { readonly run: IdempotentRun; readonly held: HeldKey[] }>();
 
 /**
- * Returns the `id` and the `attempt` of a request that has passed the middleware. One that just runs, without a key or
- * with a safe method, has a random id.
+ * Returns the `id`, `attempt` and `signal` of a request that has passed the middleware. One that just runs, without a key or
+ * with a safe method, has a random id, and a signal that never aborts.
  * @param request the request of Express or Fastify, or the context of Hono.
  * @example
  * await bank.charge(request.body, { idempotencyKey: idempotentRunOf(request).id });
@@ -43,7 +43,8 @@ function heldBy(identities: readonly object[]): HeldKey[] {
 
 /** Returns the run of a request that just runs: that of an earlier middleware, or else one with a random id. */
 export function ensureRun(request: object, raw = request): IdempotentRun {
-  const entry = runs.get(request) ?? runs.get(raw) ?? { run: { attempt: 1, id: crypto.randomUUID() }, held: [] };
+  const entry = runs.get(request) ??
+    runs.get(raw) ?? { run: runOf(1, crypto.randomUUID(), new AbortController()), held: [] };
   runs.set(request, entry);
   return entry.run;
 }

@@ -1,19 +1,19 @@
 import { LRUCache } from 'lru-cache';
 import { BadInputError, type Registers, UnknownOutcomeError } from '../../index.ts';
 import { clientOf } from '../doubles.ts';
-import { afterEffect } from '../outages.ts';
+import { afterEffect, mayPass } from '../outages.ts';
 import { sentenceOfLoss } from '../results.ts';
 import { retirementIn } from '../retired.ts';
 import { firstChainOf, type KeyedRequest } from './chains.ts';
 import { InProgressError, KeyReusedError, ResultNotKeptError } from './errors.ts';
 import { isBytes, isSameRequest } from './fingerprint.ts';
-import { type ClaimStep, holdLease, leaseLeftMs } from './lease.ts';
-import type { IdempotentOutcome, IdempotentRun, Settings } from './options.ts';
+import { HeldLease } from './held-lease.ts';
+import { type ClaimStep, leaseLeftMs, newLease } from './lease.ts';
+import { type IdempotentOutcome, type IdempotentRun, runOf, type Settings } from './options.ts';
 import { type Chain, forwardTo, type Step, Steps } from './steps.ts';
 
 interface CallRequest<Result = unknown> extends KeyedRequest {
-  /** Gets the longest time that its lease can still last. */
-  readonly handler: (run: IdempotentRun, leaseLeftMs: number) => Result | Promise<Result>;
+  readonly handler: (run: IdempotentRun, lease: HeldLease) => Result | Promise<Result>;
   /** Returns whether an error of the handler frees the key, also without `releaseOnError`. */
   readonly releases?: (error: unknown) => boolean;
 }
@@ -112,8 +112,7 @@ class KeyedCall {
 
   async #claim(number: number): Promise<Step> {
     const { fingerprint, alias, raw } = this.#request;
-    const { leaseMs, leaseMsMax } = this.#settings;
-    const lease = { startedMs: Date.now(), leaseMs: leaseMsMax, termMs: leaseMsMax > leaseMs ? leaseMs : undefined };
+    const lease = newLease(this.#settings);
     const claim = { type: 'claim', attempt: this.#attempt + 1, fingerprint, alias, raw, ...lease } as const;
     const opId = crypto.randomUUID();
     this.#claimedMs = performance.now();
@@ -129,19 +128,18 @@ class KeyedCall {
   async #run(claim: ClaimStep): Promise<Step> {
     this.#hasRun = true;
     this.#waitEndMs = undefined;
-    const letGo = holdLease(this.#steps, claim, this.#claimedMs);
-    const leftMs = this.#claimedMs + claim.leaseMs - performance.now();
-    const run = async () => await this.#request.handler({ attempt: claim.attempt, id: this.#steps.id }, leftMs);
+    const lease = new HeldLease(this.#steps, claim, this.#claimedMs);
+    const run = async () => await this.#request.handler(runOf(claim.attempt, this.#steps.id, lease), lease);
     return await run()
       .then(
-        (result) => this.#end(claim, result),
+        (result) => this.#end(claim, result, lease),
         (error: unknown) => this.#fail(claim, error),
       )
-      .finally(letGo);
+      .finally(() => lease.letGo());
   }
 
   /** Writes the result. The runner also gets one that no register can hold, or whose key has expired meanwhile. */
-  async #end({ number, winner }: ClaimStep, result: unknown): Promise<Step> {
+  async #end({ number, winner }: ClaimStep, result: unknown, lease: HeldLease): Promise<Step> {
     // It counts from now, because a slow handler has used up its first lease, and its result is no less needed.
     const untilMs = performance.now() + Math.max(this.#settings.leaseMs, END_MS_MIN);
     try {
@@ -150,6 +148,8 @@ class KeyedCall {
     } catch (error) {
       if (retirementIn(error) === undefined) {
         unwritten.set(winner, { type: 'result', result });
+        // Other processes do not know the result, and would run the handler again.
+        if (mayPass(error)) lease.keepFor(this.#steps.end(number + 1, result, lease.untilMs, false));
         throw this.#afterRun(error);
       }
     }

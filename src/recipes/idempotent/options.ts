@@ -4,9 +4,9 @@ import { BadInputError } from '../../index.ts';
 export interface IdempotencySettings {
   /** The name below which the registers are, such as `payments`. Up to 160 characters. */
   readonly scope: string;
-  /** The time after which another call may take over from one without a result. 30,000 ms by default. */
+  /** The time after which another call may take over from one that has died or thrown. 30,000 ms by default. */
   readonly leaseMs?: number | undefined;
-  /** Renews the lease while the handler runs, until it has lasted this long. By default it is not renewed. */
+  /** The longest time for which a running handler keeps its key. An hour by default, or `leaseMs` if that is longer. */
   readonly leaseMsMax?: number | undefined;
   /** The time that a call waits for the result of another. 5,000 ms by default; 0 does not wait. */
   readonly waitMs?: number | undefined;
@@ -36,10 +36,20 @@ export interface IdempotentRun {
   readonly attempt: number;
   /** A hash of scope, caller and key, the same in all attempts: an idempotency key for other systems. */
   readonly id: string;
+  /**
+   * Aborts when the handler loses its key, so that another call may run: after `leaseMsMax`, or after `leaseMs` without
+   * a renewal, as in an outage. It is not enumerable, so a run can be logged or stored as JSON.
+   */
+  readonly signal: AbortSignal;
+}
+
+/** Returns a run, whose signal is only made if it is used. */
+export function runOf(attempt: number, id: string, source: { readonly signal: AbortSignal }): IdempotentRun {
+  return Object.defineProperty({ attempt, id }, 'signal', { get: () => source.signal }) as IdempotentRun;
 }
 
 /** The result of a key, and the attempt that produced it. */
-export interface IdempotentOutcome<Result> extends IdempotentRun {
+export interface IdempotentOutcome<Result> extends Pick<IdempotentRun, 'attempt' | 'id'> {
   readonly result: Result;
   /** Whether another call produced it. */
   readonly isReplay: boolean;
@@ -49,14 +59,17 @@ export interface IdempotentOutcome<Result> extends IdempotentRun {
 const SCOPE = /^(?!_)(?=.{1,160}$)[\w=/-]+(\.[\w=/-]+)*$/;
 const DURATION_MS_MAX = 2_147_483_647;
 
+/** The defaults of `leaseMs` and `leaseMsMax`. */
+export const LEASE = { leaseMs: 30_000, leaseMsMax: 3_600_000 } as const;
+
 /**
  * Fills in the defaults.
  * @throws BadInputError for an invalid setting.
  */
 export function parseSettings({
   scope,
-  leaseMs = 30_000,
-  leaseMsMax = leaseMs,
+  leaseMs = LEASE.leaseMs,
+  leaseMsMax,
   waitMs = 5_000,
   releaseOnError = false,
   keep,
@@ -66,10 +79,20 @@ export function parseSettings({
   if (earlier !== undefined) assertScope('earlier.', Object(earlier));
   if (earlier?.scope === scope) throw badOption('earlier.scope', 'another name than scope');
   assertDuration('leaseMs', leaseMs, 1);
-  assertDuration('leaseMsMax', leaseMsMax, leaseMs);
+  if (leaseMsMax !== undefined) assertDuration('leaseMsMax', leaseMsMax, leaseMs);
   assertDuration('waitMs', waitMs, 0);
   if (typeof releaseOnError !== 'boolean') throw badOption('releaseOnError', 'true or false');
-  return { scope, leaseMs, leaseMsMax, waitMs, releaseOnError, keep, earlier };
+  return {
+    scope,
+    leaseMs,
+    leaseMsMax: leaseMsMax ?? Math.max(leaseMs, LEASE.leaseMsMax),
+    /** The time that a handler is expected to take at most. Whatever waits for a handler gives up after it. */
+    patienceMs: leaseMsMax ?? leaseMs,
+    waitMs,
+    releaseOnError,
+    keep,
+    earlier,
+  };
 }
 
 export type Settings = ReturnType<typeof parseSettings>;

@@ -1,4 +1,5 @@
 import type { Registers } from '../../index.ts';
+import { tracked } from '../in-progress.ts';
 import { warnIfUnset } from '../warnings.ts';
 import { call } from './call.ts';
 import { fingerprintOf } from './fingerprint.ts';
@@ -14,15 +15,16 @@ import {
  * Runs a handler for an idempotency key, in one of all calls with that key. The others get its result. If the runner
  * dies or throws, a later call takes over once the lease has ended.
  *
- * A runner that is only slow is taken over too, so fence its effects with `attempt`, or deduplicate them by `id`.
+ * A running handler keeps its key, for `leaseMsMax` at most. One that is cut off or paused for `leaseMs` can lose it, and
+ * then its `signal` aborts. So fence its effects with `attempt`, or deduplicate them by `id`.
  * @param handler Its result is JSON, bytes or undefined, a little under 64 KiB at most. Every call gets the
  * stored form, in which a `Date` is text.
  * @throws InProgressError if there is no result after `waitMs`.
  * @throws KeyReusedError if the key was used with another payload.
  * @throws ResultNotKeptError if another call ran the handler, and no register can hold its result.
  * @throws RetiredError if the key has expired, or its scope is retired. An earlier call may have run the handler.
- * @throws UnknownOutcomeError if the handler ran, and an outage outlasted another `leaseMs`. The next call in this
- * process stores the result.
+ * @throws UnknownOutcomeError if the handler ran, and an outage outlasted another `leaseMs`. This process keeps
+ * trying to store the result.
  * @throws the errors of the handler, and of `Registers.write`. Calling again is safe.
  * @example
  * const { result } = await runIdempotent(registers, { scope: 'payments', caller, key, payload }, ({ id }) => pay(id));
@@ -38,6 +40,8 @@ export async function runIdempotent<Result>(
   if (typeof key !== 'string' || key === '') throw badOption('key', 'a string that is not empty');
   if (typeof handler !== 'function') throw badOption('handler', 'a function');
   warnIfUnset('The caller', caller, 'All such callers share their keys and results. Pass the id of the account.');
-  const fingerprint = await fingerprintOf(payload);
-  return await call(registers, settings, { caller, key, fingerprint, handler: (run) => handler(run) });
+  return await tracked(registers, runIdempotent, settings.waitMs + settings.patienceMs, async () => {
+    const fingerprint = await fingerprintOf(payload);
+    return await call(registers, settings, { caller, key, fingerprint, handler: (run) => handler(run) });
+  });
 }

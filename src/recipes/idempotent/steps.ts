@@ -54,6 +54,15 @@ export type Step = (Exclude<Note, { type: 'bytes' }> | { readonly type: 'result'
   readonly isOurs: boolean;
 };
 
+/** Stands in for the result of a handler that has run, but whose result must not be replayed. */
+export class NotKept {
+  readonly reason: string;
+
+  constructor(reason: string) {
+    this.reason = reason;
+  }
+}
+
 /** How a note begins. Other results are wrapped in `{ result }`, so none begins like this. */
 const NOTE = '{"stele/recipes":';
 const ENCODER = new TextEncoder();
@@ -102,8 +111,9 @@ export class Steps implements Chain {
   /**
    * Writes a result, or a note that it cannot be kept. Retries until `untilMs`, by `performance.now()`, and an unknown
    * outcome at least once.
+   * @param isAwaited whether a caller waits. Otherwise the pauses keep no process alive.
    */
-  async end(number: number, result: unknown, untilMs: number): Promise<Step> {
+  async end(number: number, result: unknown, untilMs: number, isAwaited = true): Promise<Step> {
     const name = this.nameOf(number);
     const opIds = new Set<string>();
     const tryOnce = (value: unknown) => {
@@ -114,9 +124,14 @@ export class Steps implements Chain {
     const isWanted = (tries: number, error: unknown) =>
       performance.now() < untilMs || (tries === 1 && UnknownOutcomeError.is(error));
     const write = async (value: unknown) => {
-      const decided = await repeated(() => tryOnce(value), isWanted);
+      const decided = await repeated(
+        () => tryOnce(value),
+        isWanted,
+        () => isAwaited,
+      );
       return stepIn(decided, number, opIds.has(decided.winner));
     };
+    if (result instanceof NotKept) return await write(bytesOf({ type: 'not-kept', reason: result.reason }));
     try {
       return await write(noteOfBytes(result) ?? (await snapshotOf(this.registers, name, withPlainZeros({ result }))));
     } catch (error) {

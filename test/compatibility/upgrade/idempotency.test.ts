@@ -80,6 +80,22 @@ describe('idempotency keys beside the last release', () => {
       expect((await copy(second)(...form)).headers.get('Idempotent-Replayed')).toBe('true');
     });
 
+    test('are taken over after leaseMs if their runner has stopped', async () => {
+      const { handler, copy } = service();
+      handler.mockRejectedValueOnce(new Error('The bank is down.'));
+      await expect(copy(first, { leaseMs: 50 })()).rejects.toThrow('The bank is down.');
+      expect(await summaryOf(copy(second, { waitMs: 20_000 })())).toBe('paid');
+    });
+
+    test('are replayed by withIdempotencyKey, also after a call that threw', async () => {
+      const key = crypto.randomUUID();
+      const call = (which: 'old' | 'now', handler: () => Promise<string>) =>
+        releases[which].withIdempotencyKey(releases[which].createRegisters(nats, { timeoutMs: 60_000 }), key, handler);
+      await expect(call(second, () => Promise.reject(new Error('declined')))).rejects.toThrow('declined');
+      expect(await call(first, async () => 'paid')).toBe('paid');
+      expect(await call(second, async () => 'again')).toBe('paid');
+    });
+
     test('run again once they are released', async () => {
       const { handler, copy } = service();
       handler.mockRejectedValueOnce(new Error('The bank is down.'));
@@ -99,14 +115,18 @@ describe('idempotency keys beside the last release', () => {
     });
   });
 
-  test('the old release does not take over a lease that is renewed', async () => {
-    const { scope, handler, copy } = service(async () => {
-      for await (const { name } of cluster.registers.list(`${scope}.*.1`)) await cluster.registers.waitFor(`${name}.6`);
-      return new Response(`${await summaryOf(copy('old')())}`);
-    });
-    expect(await summaryOf(copy('now', { leaseMs: 30, leaseMsMax: 600_000 })())).toBe('409');
-    expect(handler).toHaveBeenCalledTimes(1);
-  });
+  test.each([undefined, 600_000])(
+    'the old release does not take over a lease that is renewed (%s)',
+    async (leaseMsMax) => {
+      const { scope, handler, copy } = service(async () => {
+        for await (const { name } of cluster.registers.list(`${scope}.*.1`))
+          await cluster.registers.waitFor(`${name}.6`);
+        return new Response(`${await summaryOf(copy('old')())}`);
+      });
+      expect(await summaryOf(copy('now', { leaseMs: 30, leaseMsMax })())).toBe('409');
+      expect(handler).toHaveBeenCalledTimes(1);
+    },
+  );
 
   test('the old release never answers a released request with the response to another', async () => {
     const { handler, copy } = service();

@@ -40,11 +40,11 @@ test('no timer of a member, of the library or of the command line can end the pr
     // It only resolves promises, and sets the next timer.
     './recipes/http/attempt.ts: setTimeout(',
     // Recipes cannot import the guard. These only resolve a promise, set a field, or add listeners to a stream and resume it.
-    './recipes/http/drain.ts: setTimeout(',
     './recipes/http/guard.ts: setTimeout(',
     './recipes/http/node/body.ts: setTimeout(',
     // This callback catches its own errors.
-    './recipes/idempotent/lease.ts: setTimeout(',
+    './recipes/idempotent/held-lease.ts: setTimeout(',
+    './recipes/in-progress.ts: setTimeout(',
     // This one only resolves a promise.
     './recipes/lead/tasks.ts: setTimeout(',
     // Registers in memory run only in tests, which an error should fail.

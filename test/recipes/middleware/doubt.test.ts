@@ -57,7 +57,7 @@ test.each<[string, (note: () => void) => RequestListener | Promise<RequestListen
   const note = vi.fn();
   const send = await clientOf(await start(note));
   expect(await send()).toMatchObject({ status: 502 });
-  await expect.poll(async () => (await registers.retire('pay', { dryRun: true })).covered).toBe(2);
+  for await (const { name } of registers.list('pay.*.1')) await registers.waitFor(name.replace(/1$/, '2'));
   expect(await send()).toMatchObject({ status: 502, isReplay: true });
   expect(note).toHaveBeenCalledTimes(1);
 });
@@ -109,7 +109,7 @@ test.each(['Express', 'Fastify'])(
 );
 
 describe('a handler whose client has left', () => {
-  test('learns of it when its lease ends, and the response that it then cuts short is not stored', async () => {
+  test('learns of it when its lease ends, and a response that it then cuts short is neither replayed nor made again', async () => {
     const leaving = new AbortController();
     const send = await clientOf(
       onExpress(async (request, response) => {
@@ -121,7 +121,7 @@ describe('a handler whose client has left', () => {
     );
     await expect(send({ signal: leaving.signal })).rejects.toThrow(/abort/);
     await recipes.drainIdempotency(registers);
-    expect(await send()).toMatchObject({ body: 'paid', isReplay: false });
+    expect(await send()).toMatchObject({ status: 500, body: expect.stringMatching(/carried out.*incomplete/) });
   });
 
   test('can still read its body, while earlier middleware learns at once', async () => {

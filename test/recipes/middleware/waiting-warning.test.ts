@@ -41,6 +41,6 @@ test.each<[string, number, number, Handler]>([
     timers.nearLeaseEnd();
     expect(await send({ key })).toMatchObject({ status, isReplay: true });
   }
-  const warning = [expect.stringMatching(/run twice.*AsyncResource\.bind/), 'SteleWarning'];
+  const warning = [expect.stringMatching(/wait as long.*AsyncResource\.bind/), 'SteleWarning'];
   expect(warn.mock.calls).toEqual(Array(count).fill(warning));
 });

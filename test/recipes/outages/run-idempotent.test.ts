@@ -52,7 +52,7 @@ test('a runner that was taken over, and cannot read the result of its successor,
     await new Promise<void>((running) => void call(other, () => new Promise(() => running()), { waitMs: 60_000 }));
     registers.write = (...given) => write(...given).finally(begin);
   };
-  expect(await caught(call(registers, slow, { leaseMs: 1 }))).toMatchObject({ code: 'STELE_UNKNOWN' });
+  expect(await caught(call(registers, slow, { leaseMs: 1, leaseMsMax: 1 }))).toMatchObject({ code: 'STELE_UNKNOWN' });
 });
 
 test('the runner gets a result that is too large, although NATS went down, and nobody runs again', async () => {

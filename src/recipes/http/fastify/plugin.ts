@@ -1,5 +1,5 @@
 import type { Registers } from '../../../index.ts';
-import { drain } from '../drain.ts';
+import { drain } from '../../in-progress.ts';
 import { Guard } from '../guard.ts';
 import type { HttpIdempotencyOptions } from '../options.ts';
 import { warnOfSkippedHooks } from '../problems.ts';

@@ -1,6 +1,6 @@
 import { isBytes, tagOf } from '../../idempotent/fingerprint.ts';
 import { isTimeoutStatus } from '../attempt.ts';
-import { type HeaderPairs, type HttpResponse, joinBytes } from '../responses.ts';
+import { type Answer, type HeaderPairs, type HttpResponse, joinBytes } from '../responses.ts';
 import {
   type Head,
   type HeaderValues,
@@ -22,7 +22,7 @@ export interface CaptureListener {
   isConverted(chunk: unknown): boolean;
   onHead?(): void;
   /** @param isOwn whether the handler began the response. */
-  onEnd(response: HttpResponse, isOwn: boolean): void;
+  onEnd(response: Answer, isOwn: boolean): void;
   /** Gets an error of unknown origin, which came in the middle of the handler's response and was not sent. */
   onIntrusion?(response: HttpResponse): void;
   /** Learns of the end of a response that was not captured. */
@@ -129,6 +129,7 @@ export class Capture {
       return response;
     }
     const [chunk, encoding] = args;
+    const isOnePiece = this.#chunks.length === 0;
     // `compression` measures a body that comes in one piece, which throws for an array.
     const isMeasured = Array.isArray(chunk) && !this.hasBegun && !response.getHeaders()['content-length'];
     if (isMeasured && this.#listener.isConverted(chunk)) Buffer.byteLength(chunk as never);
@@ -137,7 +138,10 @@ export class Capture {
     const callback = callbackIn(args);
     if (callback !== undefined) response.once('finish', callback);
     this.#state = 'ended';
-    this.#listener.onEnd({ ...(this.#head ?? headOf(response)), body: joinBytes(this.#chunks) }, this.#isOwn);
+    this.#listener.onEnd(
+      { ...(this.#head ?? headOf(response)), body: joinBytes(this.#chunks), isOnePiece },
+      this.#isOwn,
+    );
     return response;
   }
 }

@@ -1,0 +1,54 @@
+import { connect } from 'nats';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { createRegisters, type RegisterClient, type Registers } from '../../src/index.ts';
+import { idempotentEndpoint, runIdempotent, withIdempotencyKey } from '../../src/recipes/index.ts';
+import { startTestCluster, type TestCluster } from '../../src/testing/index.ts';
+import { PATIENT } from '../support/patient.ts';
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await startTestCluster({ members: 1, ...PATIENT });
+});
+afterAll(() => cluster?.stop());
+
+async function connected() {
+  const connection = await connect({ servers: cluster.url });
+  onTestFinished(() => connection.close());
+  return connection;
+}
+
+type Recipe = (registers: Registers, scope: string, work: () => Promise<string>) => Promise<string>;
+
+const endpoint: Recipe = async (registers, scope, work) => {
+  const pay = idempotentEndpoint(registers, { scope, callerOf: () => 'ann' }, async () => new Response(await work()));
+  return await (await pay(new Request('http://shop', { method: 'POST', headers: { 'Idempotency-Key': 'k' } }))).text();
+};
+const keyed: Recipe = async (registers, scope, work) =>
+  (await runIdempotent(registers, { scope, caller: 'ann', key: 'k', payload: 1 }, work)).result;
+
+test.each<[string, Recipe]>([
+  ['the middleware', endpoint],
+  ['runIdempotent', keyed],
+  ['withIdempotencyKey', withIdempotencyKey],
+  ['a mirror', async (registers, ...rest) => keyed(await (registers as RegisterClient).mirror('none'), ...rest)],
+])('disposing of the client waits until a handler has its result stored: %s', async (_, recipe) => {
+  const [connection, scope] = [await connected(), crypto.randomUUID()];
+  const registers = createRegisters(connection, PATIENT);
+  const other = cluster.registers;
+  let closed: Promise<void> | undefined;
+  const work = async () => {
+    closed = Promise.resolve(registers[Symbol.asyncDispose]()).then(() => connection.close());
+    await other.find(scope);
+    return 'paid';
+  };
+  expect(await recipe(registers, scope, work)).toBe('paid');
+  await closed;
+  expect(await recipe(other, scope, async () => 'again')).toBe('paid');
+});
+
+test('disposing of the client gives up on a handler after waitMs and leaseMs', async () => {
+  const registers = createRegisters(await connected(), PATIENT);
+  const options = { scope: 'hung', caller: 'ann', key: 'k', payload: 1, leaseMs: 300, waitMs: 0 };
+  await new Promise<void>((begin) => void runIdempotent(registers, options, () => new Promise(() => begin())));
+  await expect(registers[Symbol.asyncDispose]()).resolves.toBeUndefined();
+});
