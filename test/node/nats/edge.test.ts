@@ -44,8 +44,8 @@ test('no timer of a member, of the library or of the command line can end the pr
     './recipes/http/node/body.ts: setTimeout(',
     // This callback catches its own errors.
     './recipes/idempotent/held-lease.ts: setTimeout(',
+    // These only resolve a promise.
     './recipes/in-progress.ts: setTimeout(',
-    // This one only resolves a promise.
     './recipes/lead/tasks.ts: setTimeout(',
     // Registers in memory run only in tests, which an error should fail.
     './testing/real-time.ts: setImmediate(',
