@@ -193,26 +193,22 @@ describe('a request that waits behind a mutex while its client leaves', () => {
   });
 });
 
-test('a handler keeps its key after a later timeout has passed on an error', async () => {
-  const { work, begun } = slowWork();
-  const timeout: express.RequestHandler = (_request, _response, next) => {
-    setTimeout(() => next(new Error('late')), 5_000);
-    next();
-  };
-  const app = express().post(
-    '/pay',
-    recipes.expressIdempotency(registers, OPTIONS),
-    timeout,
-    async (request, reply) => {
-      reply.send(await work(recipes.idempotentRunOf(request)));
-    },
-  );
+test('a handler that has passed on an error keeps its key until it ends', async () => {
+  const { work, end } = slowWork();
+  const guard = recipes.expressIdempotency(registers, OPTIONS);
+  const app = express().post('/pay', guard, async (request, response, next) => {
+    const run = recipes.idempotentRunOf(request);
+    if (run.attempt > 1) return void response.send('again');
+    next(new Error('late'));
+    await work(run);
+  });
   const send = await clientOf(app.set('env', 'test'));
-  const first = send();
-  await soon(begun);
+  expect(await soon(send())).toMatchObject({ status: 500 });
   await pass(40);
-  await soon(first);
-  expect(await soon(send())).not.toMatchObject({ body: 'run 2' });
+  expect(await soon(send())).toMatchObject({ status: 409 });
+  end();
+  await pass(32);
+  expect(await soon(send())).toMatchObject({ body: 'again' });
 });
 
 test("a pool's response that frees the key does so after leaseMs", async () => {

@@ -146,7 +146,7 @@ export class Guard<Args extends unknown[]> {
     const own = await attempt.toStore(outcome).catch((error: unknown) => {
       warnIfResponse(error);
       if (settings.releaseOnError || isReleasing(responseFor(error))) return undefined;
-      // The error may be that of a later timeout, whose handler is still running.
+      // A handler may pass on an error, as at a deadline of its own, and keep running.
       lease.keepFor(attempt.ended());
       throw error;
     });
