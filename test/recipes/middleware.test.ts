@@ -91,9 +91,9 @@ describe.each(Object.keys(FRAMEWORKS) as Framework[])('%s', (framework) => {
   };
 
   test('leaves an error to the error handler, and keeps the lease', async () => {
-    const { send } = await start({ waitMs: 0 }, picky);
-    expect(await send({ body: { amount: -1 } })).toMatchObject({ status: 400, body: 'handled: Error: negative' });
-    const retry = await send({ body: { amount: -1 } });
+    const { send } = await start({ waitMs: 0 }, () => Promise.reject(new Error('no bank')));
+    expect(await send()).toMatchObject({ status: 500, body: 'handled: Error: no bank' });
+    const retry = await send();
     expect([retry.status, retry.headers.get('Retry-After')]).toEqual([409, '1']);
   });
 

@@ -6,7 +6,6 @@ import {
   fingerprintOfUtf8,
   isBytes,
 } from '../idempotent/fingerprint.ts';
-import { warnOnce } from '../warnings.ts';
 
 /** The body of a request: its bytes, or what a parser has made of them, with the bytes if they are still known. */
 export type Body =
@@ -87,9 +86,8 @@ export function bodyIsGone(cause?: unknown): BadInputError {
   );
 }
 
-/** This is no error, because a correct parser may drop parts that the handler never sees. */
-export function warnOfHiddenFiles(): void {
-  warnOnce(
-    'A multipart body was parsed before the idempotency middleware, which finds only its fields. If the parser keeps files elsewhere, a request with another file gets a replay. Pass the option payloadOf, which returns the fields and the content or a hash of each file.',
+export function filesAreHidden(): BadInputError {
+  return new BadInputError(
+    'The handler did not run: a multipart body was parsed before the idempotency middleware, and may have a file beside the fields that it finds. Pass the option payloadOf, which returns the fields and the content or a hash of each file, or parse the body later.',
   );
 }

@@ -2,6 +2,7 @@ import type { IdempotentRun } from '../idempotent/options.ts';
 import type { Attempt } from './attempt.ts';
 import type { Body } from './bodies.ts';
 import type { Answer, HeaderPairs } from './responses.ts';
+import type { IsAnswer } from './thrown.ts';
 
 /** One request, as the adapter of a framework presents it. */
 export interface Exchange<Args extends unknown[]> {
@@ -27,5 +28,5 @@ export interface Exchange<Args extends unknown[]> {
   /** Lets go of a body that `buffer` has kept from earlier listeners. */
   resume?(): void;
   /** Runs the handler, and returns its own response without sending it. */
-  run(run: IdempotentRun, attempt: Attempt): Promise<Answer>;
+  run(run: IdempotentRun, attempt: Attempt, isAnswer: IsAnswer): Promise<Answer>;
 }

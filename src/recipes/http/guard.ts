@@ -10,20 +10,11 @@ import { track } from './drain.ts';
 import type { Exchange } from './exchange.ts';
 import { forwardLiteralKey, keyMeantBy, literalKeyIn } from './keys.ts';
 import { type HttpIdempotencyOptions, parseHttpOptions } from './options.ts';
-import {
-  Abandoned,
-  BodyTooLarge,
-  forFramework,
-  NO_KEY,
-  problemOf,
-  responseFor,
-  responseTo,
-  SEVERAL_KEYS,
-  warnIfResponse,
-} from './problems.ts';
+import { Abandoned, BodyTooLarge, forFramework, NO_KEY, problemOf, responseTo, SEVERAL_KEYS } from './problems.ts';
 import type { Answer, HeaderPairs } from './responses.ts';
 import { holdsKey, setRun } from './runs.ts';
 import { bytesOf, replayOf } from './stored.ts';
+import { responseFor, standInFor } from './thrown.ts';
 
 /** Frees the key of an outcome that is not to be kept. */
 class Release extends Error {}
@@ -142,10 +133,10 @@ export class Guard<Args extends unknown[]> {
     const isKept = (response: Answer) => !response.isUnrouted && !isReleasing(response);
     const attempt = new Attempt(leaseLeftMs, isKept);
     visit.preset = exchange.presetHeaders();
-    const outcome = exchange.run(run, attempt);
+    const outcome = exchange.run(run, attempt, (thrown) => this.#isAnswer(thrown, attempt));
     visit.outcome = outcome;
     const own = await attempt.toStore(outcome).catch((error: unknown) => {
-      warnIfResponse(error);
+      if (this.#isAnswer(error, attempt)) return standInFor(error, visit.preset ?? []);
       if (settings.releaseOnError || isReleasing(responseFor(error))) return undefined;
       throw error;
     });
@@ -156,6 +147,14 @@ export class Guard<Args extends unknown[]> {
     await attempt.ended();
     clearTimeout(timer);
     throw new Release();
+  }
+
+  /** A redirect is no error. An error after a disconnect may be about the connection, and not about the request. */
+  #isAnswer(thrown: unknown, attempt: Attempt): boolean {
+    const { settings, isReleasing } = this.#options;
+    const response = responseFor(thrown);
+    if (response.status >= 400 && (settings.releaseOnError || attempt.isCutShort)) return false;
+    return response.status < 500 && !isReleasing(response);
   }
 
   async #fingerprintsOf(exchange: Exchange<Args>): Promise<Fingerprints> {

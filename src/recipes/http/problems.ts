@@ -1,9 +1,9 @@
-import { RefusedError, SteleError } from '../../index.ts';
+import { BadInputError, RefusedError, SteleError } from '../../index.ts';
 import { InProgressError, KeyReusedError, ResultNotKeptError } from '../idempotent/errors.ts';
 import type { IdempotencySettings } from '../idempotent/options.ts';
 import { retirementIn } from '../retired.ts';
 import { warnOnce } from '../warnings.ts';
-import { type Answer, type HeaderPairs, type HttpResponse, overlaid } from './responses.ts';
+import { type Answer, type HeaderPairs, overlaid } from './responses.ts';
 
 /** An error as in RFC 9457. Its sentence is for the client, so it tells nothing about the registers. */
 export interface HttpProblem {
@@ -48,6 +48,13 @@ const UNAVAILABLE: HttpProblem = {
   title: 'Service Unavailable',
   detail: 'The outcome of the request is not known yet. Send it again with the same idempotency key.',
 };
+
+/** Returns the problem that stands in for a response which the middleware has not seen. */
+export const notKept = (status: number): HttpProblem => ({
+  status,
+  title: status === 500 ? 'Internal Server Error' : 'Request Failed',
+  detail: 'The request was handled, but its response could not be kept. It is not handled again with this key.',
+});
 
 /** Ends a request whose body is over the limit. */
 export class BodyTooLarge extends Error {
@@ -99,22 +106,9 @@ export function responseTo(problem: HttpProblem, preset: HeaderPairs): Answer {
   };
 }
 
-/** Returns an empty response with the status that frameworks give to an error. */
-export function responseFor(error: unknown): HttpResponse {
-  const { status, statusCode } = Object(forFramework(error));
-  const found = [status, statusCode].find((code) => Number.isInteger(code) && code >= 400 && code <= 599);
-  return { status: found ?? 500, statusText: '', headers: [], body: new Uint8Array() };
-}
-
 /** Returns an error to hand to a framework. Those answer with an error's `status`, but a refusal is not the client's fault. */
 export function forFramework(error: unknown): unknown {
   return RefusedError.is(error) && error.status !== 500 ? new RefusedError(500, error.message, error) : error;
-}
-
-export function warnOfSkippedHooks(route: string): void {
-  warnOnce(
-    `A preHandler hook of ${route} runs after fastifyIdempotency, so a replay skips it, even if it checks a login. Await the registration of the plugin before you declare routes, and register it after plugins that add such hooks.`,
-  );
 }
 
 /** Warns that the end of a response of unknown origin has been hidden from a listener for a whole lease. */
@@ -124,18 +118,9 @@ export function warnOfWaiting(): void {
   );
 }
 
-/** Warns of a response that was thrown, as Next.js, React Router and SvelteKit do for a redirect or an error page. */
-export function warnIfResponse(thrown: unknown): void {
-  const { digest, status, location, body } = Object(thrown);
-  const isOfNext = typeof digest === 'string' && /^NEXT_(REDIRECT|NOT_FOUND|HTTP_ERROR_FALLBACK)/.test(digest);
-  const isResponse = !(thrown instanceof Error) && Number.isInteger(status) && (location ?? body) !== undefined;
-  if (!isOfNext && !isResponse) return;
-  warnOnce(
-    'An idempotent handler threw its response, as redirect() and notFound() of Next.js do. Nothing is stored, so a retry can run the handler again. Return the response instead, such as NextResponse.redirect(url, 303).',
+/** Returns the error for a private part of a framework that is not where it was in the versions that were tested. */
+export function unknownVersion(framework: string): BadInputError {
+  return new BadInputError(
+    `The handler did not run: the idempotency middleware does not know this version of ${framework}. Use a version that IDEMPOTENCY.md names, or call runIdempotent in the handler.`,
   );
-}
-
-/** Warns that a private part of a framework is not where it was in the versions that were tested. */
-export function warnOfVersion(framework: string, consequence: string): void {
-  warnOnce(`The idempotency middleware does not know this version of ${framework}. ${consequence}`);
 }

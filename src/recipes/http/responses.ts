@@ -15,6 +15,8 @@ export interface Answer extends HttpResponse {
   readonly isUnrouted?: boolean;
   /** How a handler of Fastify sent the body. `raw` is through the response of Node, past the hooks. */
   readonly form?: 'none' | 'text' | 'bytes' | 'stream' | 'raw' | undefined;
+  /** Whether an endpoint threw it. A framework may treat such a `Response` as an error, and not show it. */
+  readonly isThrown?: boolean | undefined;
   /** The headers that the `onSend` hooks of Fastify have set or changed. In a replay, they replace what those set. */
   readonly hookHeaders?: Readonly<Record<string, string | string[]>> | undefined;
   /** In a replay, the cookies that come from the register. */

@@ -5,12 +5,11 @@ import { text } from 'node:stream/consumers';
 import express from 'express';
 import fastify, { type FastifyInstance, type FastifyReply, type RouteHandlerMethod } from 'fastify';
 import { Hono } from 'hono';
-import multer from 'multer';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import * as recipes from '../../../src/recipes/index.ts';
 import { createMemoryRegisters, type TestRegisters } from '../../../src/testing/index.ts';
 import { FRAMEWORKS, listenerOf } from '../frameworks.ts';
-import { clientOf, formOf } from '../http-client.ts';
+import { clientOf } from '../http-client.ts';
 import { Bank } from './bank.ts';
 import { fail } from './kits/kit.ts';
 
@@ -103,7 +102,7 @@ test.each<[string, (reply: FastifyReply) => unknown, number]>([
   ['responds and returns nothing', (reply) => void reply.code(403).send({}), 403],
   ['gives up and returns nothing', (reply) => void reply.code(503).send({}), 503],
   ['throws', fail, 500],
-])('the handler does not run if a hook after an unawaited plugin %s', async (_, end, status) => {
+])('the handler does not run if its own hook, with an unawaited plugin, %s', async (_, end, status) => {
   const handler = vi.fn(async () => 'paid');
   const app = fastify().register(recipes.fastifyIdempotency(registers, OPTIONS));
   app.all('/pay', { preHandler: async (_request, reply) => end(reply) }, handler);
@@ -268,26 +267,6 @@ describe('a function that a hook of Fastify has bound to the reply', () => {
       expect(await send()).toMatchObject(expected);
     });
   });
-});
-
-test('a multipart parser that diverts files runs, with one warning', async () => {
-  using warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
-  const divert: express.RequestHandler = (request, _, next) => {
-    if (request.query.divert) request.files = undefined;
-    next();
-  };
-  const guard = recipes.expressIdempotency(registers, OPTIONS);
-  const send = await clientOf(
-    express().post('/pay', multer().any(), divert, guard, (_, response) => void response.send('paid')),
-  );
-  const fields = formOf('');
-  fields.set('scan', 'Grüße');
-  await send({ key: 'fields', body: fields });
-  await send({ key: 'file', body: formOf('a') });
-  expect(warn).not.toHaveBeenCalled();
-  for (const key of ['a', 'b'])
-    expect(await send({ key, query: '?divert=1', body: formOf(key) })).toMatchObject({ body: 'paid' });
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('payloadOf'), 'SteleWarning']]);
 });
 
 test('an async handler of Fastify may send without returning the reply, and fail afterwards', async () => {

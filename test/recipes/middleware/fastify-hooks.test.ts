@@ -1,5 +1,11 @@
 import { AsyncResource } from 'node:async_hooks';
-import fastify, { type FastifyInstance, type onSendAsyncHookHandler, type RouteHandlerMethod } from 'fastify';
+import fastify, {
+  type FastifyInstance,
+  type FastifyReply,
+  type FastifyRequest,
+  type onSendAsyncHookHandler,
+  type RouteHandlerMethod,
+} from 'fastify';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import * as recipes from '../../../src/recipes/index.ts';
 import { createMemoryRegisters, type TestRegisters } from '../../../src/testing/index.ts';
@@ -27,8 +33,7 @@ async function start(handler: RouteHandlerMethod, { options, earlier, later }: S
   await earlier?.(app);
   await app.register(recipes.fastifyIdempotency(registers, { ...OPTIONS, ...options }));
   await later?.(app);
-  // A process warns once for each route, and other files use `/pay`.
-  await app.post('/pay*', handler).ready();
+  await app.post('/pay', handler).ready();
   return await clientOf(app.routing);
 }
 
@@ -92,29 +97,45 @@ test('a replay has Location and the headers of replayHeaders from an onSend hook
   expect(await replayWith('b', ['Location', 'X-Order', 'Set-Cookie'])).toEqual(['/7', '7', 'undefined', 's=undefined']);
 });
 
-test('a hook that a later onRoute hook appends knows the run, and a warning says that a replay skips it', async () => {
-  using warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
-  const attempts: number[] = [];
-  const note = async (request: object) => void attempts.push(recipes.idempotentRunOf(request).attempt);
-  const later = (app: FastifyInstance) =>
-    app.addHook('onRoute', (route) => {
-      route.preHandler = [route.preHandler ?? [], note].flat();
-    });
-  await (await start(async () => 'paid', { options: { scope: 'plain' } }))();
-  expect(warn).not.toHaveBeenCalled();
-  const send = await start(async () => 'paid', { later });
-  for (const isReplay of [false, true]) expect(await send()).toMatchObject({ body: 'paid', isReplay });
-  expect(attempts).toEqual([1]);
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('POST /pay'), 'SteleWarning']]);
-});
+describe('a login in a preHandler hook runs before a replay, and its refusal is not stored,', () => {
+  const login = async ({ headers }: FastifyRequest, reply: FastifyReply) =>
+    headers.token === 'good' ? undefined : reply.code(401).send('who?');
+  const plugin = () => recipes.fastifyIdempotency(registers, OPTIONS);
+  const paid = async () => 'paid';
 
-test('a plugin that is not awaited warns once that a replay skips the hook of a route', async () => {
-  using warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
-  const app = fastify().register(recipes.fastifyIdempotency(registers, OPTIONS));
-  app.post('/refund', { preHandler: async () => undefined }, async () => 'paid').post('/open', async () => 'paid');
-  for (const url of ['/open', '/refund', '/refund'])
-    await app.inject({ method: 'POST', url, headers: { 'Idempotency-Key': url } });
-  expect(warn.mock.calls).toEqual([[expect.stringMatching(/POST \/refund .* a replay skips it/), 'SteleWarning']]);
+  test.each<[string, (app: FastifyInstance) => Promise<unknown>]>([
+    [
+      'if the plugin is not awaited',
+      async (app) => void app.register(plugin()).post('/pay', { preHandler: login }, paid),
+    ],
+    [
+      'if the plugin comes after the route',
+      async (app) => await app.post('/pay', { preHandler: login }, paid).register(plugin()),
+    ],
+    [
+      'if it is added after a plugin that is not awaited',
+      async (app) => void app.register(plugin()).addHook('preHandler', login).post('/pay', paid),
+    ],
+    [
+      'if a later plugin adds it to the route',
+      async (app) => {
+        await app.register(plugin());
+        app.addHook('onRoute', (route) => {
+          route.preHandler = [route.preHandler ?? [], login].flat();
+        });
+        app.post('/pay', paid);
+      },
+    ],
+  ])('%s', async (_, mount) => {
+    const app = fastify();
+    await mount(app);
+    await app.ready();
+    const send = await clientOf(app.routing);
+    for (const isReplay of [false, true]) {
+      expect(await send()).toMatchObject({ status: 401, isReplay: false });
+      expect(await send({ headers: { Token: 'good' } })).toMatchObject({ body: 'paid', isReplay });
+    }
+  });
 });
 
 test('a timeout does not interrupt a response that is in the hooks', async () => {

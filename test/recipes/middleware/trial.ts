@@ -201,7 +201,7 @@ class Trial {
     const server = await this.#start({ mutex }, bank);
     const { status } = await this.#bare.send({ visitor: 8 });
     const { error, failsLate } = endingOf(this.#scenario);
-    const isKept = error === undefined && (failsLate || !frees(this.#scenario, status, false));
+    const isKept = (error ?? 0) < 500 && (failsLate || !frees(this.#scenario, status, error !== undefined));
     // Each client also retries while its first request is in the queue.
     const sent = (isKept ? [...keys, ...keys] : keys).map((key) => ({ visitor: 8, key }));
     for (const got of await Promise.all(sent.map((one) => this.#poll(one, false, server))))
@@ -232,10 +232,12 @@ class Trial {
     if (waitsForLease && isFreed) return await this.#expectHeld();
     if (isFreed && lingers) await this.#expectHeld();
     this.#bank.mayEnd.open();
-    if (error !== undefined && !isFreed) await this.#expectHeld();
+    // An error below 500 is an answer.
+    const hasFailed = error !== undefined && error >= 500;
+    if (hasFailed && !isFreed) await this.#expectHeld();
     else await this.#retry({ visitor: 4 }, isFreed, waitsForLease);
     if (isFreed) return;
-    if (error === undefined) await this.#retry({ visitor: 5 }, false, false);
+    if (!hasFailed) await this.#retry({ visitor: 5 }, false, false);
     const other = await this.#guarded.send({ visitor: 6, amount: 9_000 });
     check('other', other.status === 422 && this.#bank.runs === 1, `another request got ${other.status} ${other.body}`);
   }
@@ -268,7 +270,16 @@ class Trial {
       runs === (isFreed ? 2 : 1) && isReplay(got) === isMarked,
       `a retry got ${got.status}, after ${runs} runs`,
     );
-    await this.#compare(isFreed ? 'first' : 'replay', got, sent);
+    const { error } = endingOf(this.#scenario);
+    // After a timeout, only the error handler of Hono can still make a page. Elsewhere a retry gets the status alone.
+    const lacksPage = error !== undefined && !isFreed && this.#scenario.story === 'times out';
+    if (lacksPage && this.#scenario.framework !== 'Hono') {
+      check(
+        'replay',
+        got.status === error && got.body.includes('could not be kept'),
+        `a retry got ${got.status} ${got.body}`,
+      );
+    } else await this.#compare(isFreed ? 'first' : 'replay', got, sent);
   }
 
   async #compare(property: Property, got: Received, sent: Sent): Promise<void> {

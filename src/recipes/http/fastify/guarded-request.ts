@@ -39,8 +39,8 @@ export class FastifyGuardedRequest<Request extends FastifyRequestLike> {
       presetHeaders: () => pairsOf(reply.getHeaders()),
       isAnswered: () => this.#isAnswered || reply.sent,
       args: () => [request],
-      run: (_, attempt) => {
-        this.run = new HandlerRun(request, reply, attempt, this.#outer);
+      run: (_, attempt, isAnswer) => {
+        this.run = new HandlerRun(request, reply, attempt, this.#outer, { isAnswer, toErrorHandler: next });
         this.run.enter(() => next());
         return attempt.outcome;
       },
@@ -51,9 +51,13 @@ export class FastifyGuardedRequest<Request extends FastifyRequestLike> {
       .catch((error: unknown) => this.#fail(error, next));
   }
 
-  /** Runs before all other `onError` hooks. The errors that the handler throws come here only after the guard. */
+  /** Runs before all other `onError` hooks. The handler's errors come here only after the guard, unless they are answers. */
   onError(reply: Reply, error: unknown, done: Done): void {
     this.#replay = undefined;
+    if (this.run?.awaitsErrorPage(reply)) {
+      done();
+      return;
+    }
     this.run?.deliveryOf(reply, error);
     const delivery = this.run?.takeDelivery(reply, error);
     if (delivery === undefined) this.#pass(done);
@@ -66,7 +70,7 @@ export class FastifyGuardedRequest<Request extends FastifyRequestLike> {
     const [ready, delivery] = [this.#ready, this.run?.deliveryOf(reply)];
     this.#ready = undefined;
     this.#restoreEncoding();
-    if (delivery !== undefined) delivery.beforeHooks(payload, done);
+    if (delivery !== undefined) this.run?.toHooks(delivery, () => delivery.beforeHooks(payload, done));
     else if (ready === undefined) this.#pass(done);
     else {
       if (ready.storedCookies !== undefined) this.#replay = ready;

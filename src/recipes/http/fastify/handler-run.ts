@@ -3,7 +3,7 @@ import { divert } from '../divert.ts';
 import { Layers } from '../layers.ts';
 import { HeldResponse } from '../node/held-response.ts';
 import { pairsOf } from '../node/response.ts';
-import { responseFor } from '../problems.ts';
+import { type IsAnswer, responseFor } from '../thrown.ts';
 import { Delivery } from './delivery.ts';
 import { pendingCookiesOf, spareReply, takeCookies } from './internals.ts';
 import { addCookies, type FastifyRequestLike, type Reply, setHead } from './reply.ts';
@@ -16,7 +16,14 @@ const MEMBERS = [
 ];
 
 const isThenable = (value: unknown): value is PromiseLike<unknown> => typeof Object(value).then === 'function';
+const errorIn = (payload: unknown) => (payload instanceof Error ? payload : undefined);
 const isHandlerTimeout = (error: unknown) => Object(error).code === 'FST_ERR_HANDLER_TIMEOUT';
+
+/** The way of a thrown answer, whose error page is the handler's response. */
+interface ThrownAnswers {
+  readonly isAnswer: IsAnswer;
+  toErrorHandler(thrown: unknown): void;
+}
 
 /**
  * Calls a handler as Fastify does, but also takes its result after a timeout, or when the client has left. Once somebody
@@ -39,12 +46,22 @@ export class HandlerRun {
   /** The responses that are in the hooks. */
   readonly #deliveries = new Map<Reply, Delivery>();
   readonly #onInterrupt: (() => void)[] = [];
+  readonly #toErrorHandler: ThrownAnswers['toErrorHandler'];
   #spare: Reply | undefined;
   #handlersCookies: readonly string[] = [];
   #hasSent = false;
   #hasAwaitedReply = false;
+  /** The answer that the handler has thrown. */
+  #thrown: unknown;
 
-  constructor(request: FastifyRequestLike, reply: Reply, attempt: Attempt, outer: HandlerRun | undefined) {
+  constructor(
+    request: FastifyRequestLike,
+    reply: Reply,
+    attempt: Attempt,
+    outer: HandlerRun | undefined,
+    { isAnswer, toErrorHandler }: ThrownAnswers,
+  ) {
+    this.#toErrorHandler = toErrorHandler;
     this.#outer = outer;
     if (outer !== undefined) outer.#inner = this;
     this.#request = request;
@@ -55,6 +72,7 @@ export class HandlerRun {
     this.#earlierCookies = pendingCookiesOf(reply);
     this.held = new HeldResponse(request.raw, reply.raw, attempt, this.#layers, {
       headers: () => pairsOf(reply.getHeaders()),
+      isAnswer,
       outcomeOf: (written) => ({ ...written, form: 'raw' }),
       onInterrupt: () => {
         this.#handlersCookies = takeCookies(reply, this.#earlierCookies);
@@ -93,6 +111,17 @@ export class HandlerRun {
     this.#hasSent &&= this.held.isInterrupted;
   }
 
+  /** Returns whether the handler has thrown its answer, and no page for that is on its way yet. */
+  awaitsErrorPage(reply: Reply): boolean {
+    return this.#thrown !== undefined && !this.attempt.hasOutcome && !this.#deliveries.has(reply);
+  }
+
+  /** Continues with the hooks. Fastify's own error page reaches them past `send`, and so in the handler's layer. */
+  toHooks(delivery: Delivery, proceed: () => void): void {
+    if (this.#thrown !== undefined && delivery.isOwn) this.#layers.within(this.#hooksLayer, proceed);
+    else proceed();
+  }
+
   /** Returns the delivery of a response that has reached the hooks. Undefined if the response decides nothing. */
   deliveryOf(reply: Reply, error?: unknown): Delivery | undefined {
     return this.#deliveries.get(reply) ?? this.#deliver(reply, error);
@@ -111,10 +140,10 @@ export class HandlerRun {
     const sendTo = (target: Reply, payload: unknown) => (target === reply ? send : target.send).call(target, payload);
     reply.send = (payload) => {
       const target = this.#spareReply() ?? reply;
-      const error = payload instanceof Error ? payload : undefined;
-      const isBlank = payload === undefined && target !== reply && layers.isInHandler && this.held.isEmptyInDoubt;
+      const error = errorIn(payload);
       if (this.#isSent) this.#deliveries.get(target)?.resetStatus();
-      else if (isBlank) this.attempt.takeFallback();
+      else if (this.#isBlank(target, payload)) this.attempt.takeFallback();
+      else if (this.#leadsToErrorPage(target, payload)) sendTo(target, payload);
       else if (error !== undefined && layers.isInHandler && !this.attempt.hasOutcome) this.#fail(error);
       else if (this.#deliveries.has(target) || !this.#deliver(target, error)?.isOwn) sendTo(target, payload);
       else layers.within(this.#hooksLayer, () => sendTo(target, payload));
@@ -135,6 +164,16 @@ export class HandlerRun {
       void (layers.isInHandler ? this.#answered() : sending()).then(() => resolve(), reject);
     };
     divert(reply, ['sent'], () => (this.#isSent ? { sent: true } : this.#spareReply()));
+  }
+
+  /** Returns whether the handler sends nothing after a response of unknown origin, and so may only be cleaning up. */
+  #isBlank(target: Reply, payload: unknown): boolean {
+    return payload === undefined && target !== this.#reply && this.#layers.isInHandler && this.held.isEmptyInDoubt;
+  }
+
+  /** Returns whether a payload is the thrown answer, or an error that an error handler passes on for it. */
+  #leadsToErrorPage(target: Reply, payload: unknown): boolean {
+    return this.awaitsErrorPage(target) && (payload instanceof Error || payload === this.#thrown);
   }
 
   /** Resolves once the handler has responded, or may have. */
@@ -215,7 +254,7 @@ export class HandlerRun {
   async #finish(result: PromiseLike<unknown>): Promise<void> {
     try {
       const [payload, reply] = [await result, this.#reply];
-      if (this.attempt.hasOutcome || reply.sent || reply.raw.headersSent) return;
+      if (this.attempt.hasOutcome || this.#thrown !== undefined || reply.sent || reply.raw.headersSent) return;
       if (payload !== undefined || !this.#hasAwaitedReply) reply.send(payload);
     } catch (error) {
       this.#fail(error);
@@ -223,8 +262,13 @@ export class HandlerRun {
   }
 
   #fail(error: unknown): void {
-    if (this.#hasSent || this.attempt.hasOutcome) {
+    if (this.#hasSent || this.#thrown !== undefined || this.attempt.hasOutcome) {
       this.#reply.log.error({ err: error }, 'The handler failed after its response.');
+      return;
+    }
+    if (this.held.awaitsPageFor(error)) {
+      this.#thrown = error;
+      this.#toErrorHandler(error);
       return;
     }
     this.#hasSent = true;

@@ -2,10 +2,9 @@ import type { Registers } from '../../../index.ts';
 import { drain } from '../drain.ts';
 import { Guard } from '../guard.ts';
 import type { HttpIdempotencyOptions } from '../options.ts';
-import { warnOfSkippedHooks } from '../problems.ts';
 import { ensureRun } from '../runs.ts';
 import { FastifyGuardedRequest } from './guarded-request.ts';
-import { hasHooksAfter, type RouteContext, routeOf, surround } from './internals.ts';
+import { addLastHook, assertKnown, type RouteContext, routeOf, surround } from './internals.ts';
 import { tapBody } from './raw-body.ts';
 import type { Done, FastifyRequestLike, Reply } from './reply.ts';
 
@@ -19,7 +18,7 @@ const wrapped = new WeakSet<RouteContext>();
 
 /**
  * Returns a plugin for Fastify that runs the handlers of its context once for each `Idempotency-Key`, and replays their
- * responses. Await its registration, so that it comes after all `preHandler` hooks. `close` waits for its handlers.
+ * responses. It runs after all `preHandler` hooks of a route. `close` waits for its handlers.
  * @throws BadInputError for an invalid option.
  * @example
  * await app.register(fastifyIdempotency(registers, { scope: 'payments', callerOf }));
@@ -29,21 +28,14 @@ export function fastifyIdempotency<Request extends FastifyRequestLike = FastifyR
   options: HttpIdempotencyOptions<[request: Request]>,
 ): (app: { addHook(name: never, hook: never): unknown }) => Promise<void> {
   const guard = new Guard(registers, options);
-  const hasOwnHook = Symbol('stele.hasOwnHook');
-  function steleInRoute(request: Request, reply: Reply, done: Done): void {
+  function stele(request: Request, reply: Reply, done: Done): void {
     if (guard.passes(request.raw.method)) {
-      ensureRun(request);
       done();
       return;
     }
     const guarded = new FastifyGuardedRequest(request, reply, lastRunOf(request));
     Reflect.set(request, GUARDED_REQUESTS, (guardedRequestsOf(request) ?? new Map()).set(guard, guarded));
     guarded.serve(guard, done);
-  }
-  // Fastify does not call `onRoute` for the routes that were declared before the plugin had loaded.
-  function steleInContext(request: Request, reply: Reply, done: Done): void {
-    if (request.is404 || hasOwnHook in request.routeOptions.config) done();
-    else steleInRoute(request, reply, done);
   }
   const hookOf =
     (name: 'onError' | 'beforeHooks' | 'afterHooks') => (request: object, reply: Reply, value: unknown, done: Done) => {
@@ -52,26 +44,21 @@ export function fastifyIdempotency<Request extends FastifyRequestLike = FastifyR
       else guarded[name](reply, value, done);
     };
   const covered = new WeakSet<RouteContext>();
-  const cover = (request: Request) => {
+  const cover = (request: Request, reply: Reply) => {
     const route = routeOf(request);
     if (covered.has(route)) return;
+    assertKnown(reply);
     covered.add(route);
-    const { config } = request.routeOptions;
-    if (hasHooksAfter(route, hasOwnHook in config ? steleInRoute : steleInContext, [steleInRoute, steleInContext])) {
-      warnOfSkippedHooks(`${Object(config).method} ${Object(config).url}`);
-    }
+    // A replay skips whatever follows. The hooks of a route are complete only now, whenever the plugin was registered.
+    addLastHook(route, stele);
     surround(route, hookOf('onError'), hookOf('beforeHooks'), hookOf('afterHooks'));
     if (!wrapped.has(route)) wrapHandler(route);
   };
   const hooks = {
-    onRoute(route: { preHandler?: unknown; config?: object }) {
-      route.preHandler = [route.preHandler ?? [], steleInRoute].flat();
-      route.config = { ...route.config, [hasOwnHook]: true };
-    },
-    preHandler: steleInContext,
-    onRequest(request: Request, _: Reply, done: Done) {
-      if (!request.is404 && !guard.passes(request.raw.method)) {
-        cover(request);
+    onRequest(request: Request, reply: Reply, done: Done) {
+      if (guard.passes(request.raw.method)) ensureRun(request);
+      else if (!request.is404) {
+        cover(request, reply);
         if (options.payloadOf === undefined) tapBody(request.raw);
       }
       done();

@@ -19,7 +19,10 @@ export interface Reply {
   readonly statusCode: number;
   readonly sent: boolean;
   readonly log: { error(details: object, message: string): void };
-  readonly server: { serializeCookie?(name: string, value: string, options: unknown): string };
+  readonly server: {
+    hasPlugin(name: string): boolean;
+    serializeCookie?(name: string, value: string, options: unknown): string;
+  };
   code(status: number): Reply;
   getHeaders: NodeResponse['getHeaders'];
   header(name: string, value: unknown): Reply;

@@ -1,11 +1,13 @@
 import type { Registers } from '../../../index.ts';
+import { tagOf } from '../../idempotent/fingerprint.ts';
 import type { IdempotentRun } from '../../idempotent/options.ts';
 import { type Body, bodyIsGone } from '../bodies.ts';
 import { Guard } from '../guard.ts';
 import { Layers } from '../layers.ts';
 import { assertFunction, type HttpIdempotencyOptions } from '../options.ts';
-import { readResponse, toResponse } from '../responses.ts';
+import { type Answer, readResponse, toResponse } from '../responses.ts';
 import { ensureRun } from '../runs.ts';
+import type { IsAnswer } from '../thrown.ts';
 import { copyOf, copyWithoutBody, hideAbort, identityOf, isUnread, peekAtRequest } from './request.ts';
 
 /** Each function gets a copy of the request, and the further arguments of the endpoint. */
@@ -24,6 +26,7 @@ export interface IdempotentEndpointOptions<Rest extends unknown[] = []>
  * response, and the header `Idempotent-Replayed: true`.
  *
  * It answers 400 without a key, 413 for a body over the limit, and as `problemOf` says. Other errors are thrown.
+ * A `Response` below 500 that the handler throws is stored, and thrown again for each retry.
  * @throws BadInputError for an invalid option.
  * @example
  * const pay = idempotentEndpoint(registers, { scope: 'payments', callerOf }, async (request, { id }) =>
@@ -56,14 +59,23 @@ export function idempotentEndpoint<Rest extends unknown[] = []>(
         });
       },
       body: () => body ?? Promise.reject(bodyIsGone()),
-      run(run, attempt) {
+      run(run, attempt, isAnswer) {
         hideAbort(request, attempt);
-        attempt.respond(
-          new Layers([identity]).enter(async () => await readResponse(await handler(request, run, ...rest))),
-        );
+        attempt.respond(new Layers([identity]).enter(() => answerOf(() => handler(request, run, ...rest), isAnswer)));
         return attempt.outcome;
       },
     });
+    if (answer?.isThrown) throw toResponse(answer);
     return answer === undefined ? await handler(request, ensureRun(identity), ...rest) : toResponse(answer);
   };
+}
+
+/** Reads the `Response` that a handler returns or throws. */
+async function answerOf(handler: () => Response | Promise<Response>, isAnswer: IsAnswer): Promise<Answer> {
+  try {
+    return await readResponse(await handler());
+  } catch (thrown) {
+    if (tagOf(thrown) !== 'Response' || !isAnswer(thrown)) throw thrown;
+    return { ...(await readResponse(thrown as Response).catch(() => Promise.reject(thrown))), isThrown: true };
+  }
 }

@@ -2,6 +2,7 @@ import type { Attempt } from '../attempt.ts';
 import { divert } from '../divert.ts';
 import { type Layers, OUTSIDE } from '../layers.ts';
 import { type Answer, type HeaderPairs, readResponse, toResponse } from '../responses.ts';
+import type { IsAnswer } from '../thrown.ts';
 import type { FullContext, HonoContext, Next } from './hono-context.ts';
 import { type Reached, spareContext, watchLaterMiddleware, watchRoutes } from './hono-internals.ts';
 
@@ -35,7 +36,7 @@ export class HonoGuardedRequest {
   }
 
   /** Returns the handler's response. Calls `onAnswered` first if the client has got another one. */
-  async run(next: Next, onAnswered: () => void): Promise<Answer> {
+  async run(next: Next, isAnswer: IsAnswer, onAnswered: () => void): Promise<Answer> {
     const context = this.#context;
     const ownIndex = context.req.routeIndex;
     const reached = watchRoutes(context.req);
@@ -45,13 +46,15 @@ export class HonoGuardedRequest {
     if (this.#spare !== undefined) onAnswered();
     await this.#attempt.ended();
     const source = this.#spare ?? context;
-    if (source.error !== undefined) throw source.error;
+    const { error } = source;
+    // Hono has already made a response of an error.
+    if (error !== undefined && !isAnswer(error)) throw error;
     if (source.finalized === false) throw new NoResponse();
     const response = await readResponse(source.res);
     if (this.#spare !== undefined) {
       const isMissing = ([name]: HeaderPairs[number]) => !source.res.headers.has(name);
       response.headers.push(...(this.#handlersHead?.headers.filter(isMissing) ?? []));
-    } else if (context.error === undefined) setResponse(context, response); // A timeout must not find its body used.
+    } else if (context.error === error) setResponse(context, response); // A timeout must not find its body used.
     return response.status === 404 && !isRouted(reached(), ownIndex) ? { ...response, isUnrouted: true } : response;
   }
 

@@ -1,4 +1,4 @@
-import { warnOfVersion } from '../problems.ts';
+import { unknownVersion } from '../problems.ts';
 import type { FullContext, Handler, Next, Route } from './hono-context.ts';
 
 // This file has all that the middleware knows beyond the public interface of Hono.
@@ -16,17 +16,20 @@ function matchesOf(request: FullContext['req']): [Entry][] | undefined {
   return Array.isArray(matches) ? matches : undefined;
 }
 
+/** @throws BadInputError if later middleware cannot be watched. Its timeout would be taken for the handler's response. */
+export function assertWatchable({ req: request }: FullContext): void {
+  if (matchesOf(request) !== undefined) return;
+  const later = request.matchedRoutes?.slice((request.routeIndex ?? 0) + 1);
+  if (later === undefined || later.some(({ handler }) => handler.length >= 2)) throw unknownVersion('Hono');
+}
+
 /**
  * Lets a watcher make the calls of `next` for each later middleware, so that a timeout among them is not taken for the
  * handler.
  */
 export function watchLaterMiddleware(context: FullContext, watcher: (next: Next) => Promise<void>): void {
   const { req: request } = context;
-  const matches = matchesOf(request);
-  if (matches === undefined) {
-    warnOfVersion('Hono', 'It takes the response of a timeout that is mounted after it for that of the handler.');
-    return;
-  }
+  const matches = matchesOf(request) ?? [];
   watchers.set(context, watcher);
   for (const [entry] of matches.slice((request.routeIndex ?? 0) + 1)) {
     const [handler] = entry;

@@ -8,6 +8,7 @@ import type { Answer } from '../responses.ts';
 import { ensureRun } from '../runs.ts';
 import type { FullContext, HonoContext } from './hono-context.ts';
 import { HonoGuardedRequest, NoResponse, setResponse } from './hono-guarded-request.ts';
+import { assertWatchable } from './hono-internals.ts';
 import { hideAbort, identityOf, peekAtRequest } from './request.ts';
 
 /**
@@ -59,14 +60,15 @@ function exchangeOf<Context extends FullContext>(
     isAnswered: () => !hasRun && context.finalized !== wasFinalized,
     args: () => [context],
     async buffer(bytesMax) {
+      assertWatchable(context);
       body = await peekAtRequest(raw, bytesMax);
     },
     body: () => body ?? cachedBodyOf(context.req),
-    run(_, attempt) {
+    run(_, attempt, isAnswer) {
       hasRun = true;
       hideAbort(raw, attempt);
       const guarded = new HonoGuardedRequest(context, attempt, new Layers(identities));
-      attempt.respond(guarded.run(() => withoutCompression(raw.headers, next), onAnswered));
+      attempt.respond(guarded.run(() => withoutCompression(raw.headers, next), isAnswer, onAnswered));
       return attempt.outcome;
     },
   };

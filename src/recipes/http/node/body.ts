@@ -1,8 +1,8 @@
 import { isBytes } from '../../idempotent/fingerprint.ts';
-import { type Body, bodyIsGone } from '../bodies.ts';
+import { type Body, bodyIsGone, filesAreHidden } from '../bodies.ts';
 import { Abandoned, BodyTooLarge } from '../problems.ts';
 import type { NodeRequest } from './request.ts';
-import { formIn, type Parsed } from './uploads.ts';
+import { formIn, mayLackFile, type Parsed } from './uploads.ts';
 
 /** What requests of Node have beyond `NodeRequest`, which a test double may lack. */
 interface Incoming extends NodeRequest {
@@ -78,8 +78,10 @@ export class RequestBody {
     const bytes = request.readableDidRead ? peeked.get(request) : new Uint8Array();
     if (bytes !== undefined && (bytes.length === 0 || !(isParsed && request.readableEnded))) return { bytes, type };
     const raw = rawBodyIn(request, parsed);
-    if (isParsed) return { parsed: /^multipart\//i.test(type) ? formIn(parsed, request.headers) : parsed.body, raw };
-    if (raw === undefined) throw bodyIsGone();
+    const isForm = /^multipart\//i.test(type);
+    if (isParsed && !isForm) return { parsed: parsed.body, raw };
+    if (isParsed && !mayLackFile(parsed, request.headers)) return { parsed: formIn(parsed), raw };
+    if (raw === undefined) throw isParsed ? filesAreHidden() : bodyIsGone();
     return { bytes: raw, type };
   }
 }

@@ -29,15 +29,15 @@ export function exchangeOf<Args extends unknown[]>(request: NodeRequest, framewo
     buffer: (bytesMax) => body.buffer(bytesMax),
     body: () => body.read(framework.parsed),
     resume: () => body.resume(),
-    async run(run, attempt) {
+    async run(...args) {
       // The handler's complaint about a missing body must not become the response of the key.
       if (body.isDropped) throw new Abandoned();
       body.resume();
       // Later middleware must not compress the response: a retry may not accept that encoding.
-      if (headers['accept-encoding'] === undefined) return await framework.run(run, attempt);
+      if (headers['accept-encoding'] === undefined) return await framework.run(...args);
       const restore = encodingRestorer(request);
       headers['accept-encoding'] = 'identity';
-      return await framework.run(run, attempt).finally(restore);
+      return await framework.run(...args).finally(restore);
     },
   };
 }

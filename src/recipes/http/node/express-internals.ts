@@ -1,4 +1,4 @@
-import { warnOfVersion } from '../problems.ts';
+import { unknownVersion } from '../problems.ts';
 import type { NodeRequest } from './request.ts';
 
 /*
@@ -33,12 +33,17 @@ export interface RouteCall {
 
 export interface RouteWatcher {
   onCall(call: RouteCall): unknown;
+  /** Learns that the request is refused, because the functions of its route cannot be wrapped. */
+  onRefusal(error: Error): void;
 }
 
 const watchers = new WeakMap<object, RouteWatcher>();
 const wrapped = new WeakSet<Layer>();
 
-/** Lets a watcher make the further calls of routes for a request. Returns the watcher that it replaces. */
+/**
+ * Lets a watcher make the further calls of routes for a request. Returns the watcher that it replaces.
+ * @throws BadInputError for a route of an unknown shape, now or when Express enters it.
+ */
 export function watchRoutes(request: NodeRequest & { route?: Route }, watcher: RouteWatcher): RouteWatcher | undefined {
   const replaced = watchers.get(request);
   watchers.set(request, watcher);
@@ -46,9 +51,12 @@ export function watchRoutes(request: NodeRequest & { route?: Route }, watcher: R
   const set = (entered: Route | undefined) => {
     route = entered;
     if (!entered) return;
-    if (Array.isArray(entered.stack) && entered.stack.every(({ handle }) => typeof handle === 'function')) {
-      for (const layer of entered.stack) if (!wrapped.has(layer)) wrap(entered, layer);
-    } else warnOfVersion('Express', 'It takes the page of an error handler for the response, and stores it.');
+    if (!(Array.isArray(entered.stack) && entered.stack.every(({ handle }) => typeof handle === 'function'))) {
+      const error = unknownVersion('Express');
+      watcher.onRefusal(error);
+      throw error;
+    }
+    for (const layer of entered.stack) if (!wrapped.has(layer)) wrap(entered, layer);
   };
   set(route);
   Object.defineProperty(request, 'route', { configurable: true, enumerable: true, get: () => route, set });

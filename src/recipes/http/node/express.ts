@@ -43,12 +43,15 @@ export function expressIdempotency<
 const isPromise = (value: unknown): value is Promise<unknown> => tagOf(value) === 'Promise';
 const isError = (given: unknown) => Boolean(given) && given !== 'route' && given !== 'router';
 
+type Guarded = Pick<NodeGuardedRequest, 'layers' | 'isRouted' | 'isInterrupted' | 'awaitsPageFor'>;
+
 /**
  * Follows a request through the functions of its routes. It holds their errors back until the guard has dealt with the
- * key, because the page of an error handler would otherwise be taken for the handler's response.
+ * key, because the page of an error handler would otherwise be taken for the handler's response. A thrown answer
+ * passes at once for that reason.
  */
 class ExpressRun implements RouteWatcher {
-  readonly #guarded: Pick<NodeGuardedRequest, 'layers' | 'isRouted' | 'isInterrupted'>;
+  readonly #guarded: Guarded;
   readonly #attempt: Attempt;
   /** The run of an earlier idempotency middleware with another scope. */
   readonly #outer: ExpressRun | undefined;
@@ -59,12 +62,7 @@ class ExpressRun implements RouteWatcher {
   /** Whether an error of the handler is on its way to an error handler of the same route. */
   #isRecovering = false;
 
-  constructor(
-    request: NodeRequest & { next?: Next },
-    guarded: Pick<NodeGuardedRequest, 'layers' | 'isRouted' | 'isInterrupted'>,
-    attempt: Attempt,
-    next: Next,
-  ) {
+  constructor(request: NodeRequest & { next?: Next }, guarded: Guarded, attempt: Attempt, next: Next) {
     this.#guarded = guarded;
     this.#attempt = attempt;
     this.#onward = next;
@@ -79,6 +77,10 @@ class ExpressRun implements RouteWatcher {
     if (this.#late === undefined || (call.isErrorHandler && !this.#isRecovering)) return call.invoke(call.next);
     if (!call.isCatchAll) this.#setRouted();
     return this.#guarded.layers.enter((layer) => this.#invoke(call, layer));
+  }
+
+  onRefusal(error: Error): void {
+    this.#attempt.fail(error);
   }
 
   end(): void {
@@ -96,12 +98,12 @@ class ExpressRun implements RouteWatcher {
   #invoke(call: RouteCall, layer: number): unknown {
     const { layers } = this.#guarded;
     let hasFailed = false;
-    const fail = (error: unknown, onward: Next) => {
+    const fail = (error: unknown, onward: Next, toPage = onward) => {
       hasFailed = true;
       // Middleware that fails after it has passed the request on, such as a timeout, is not the handler.
       const isOwn = layer === layers.innermost;
       this.#isRecovering = isOwn && !this.#guarded.isInterrupted && call.canRecover();
-      if (isOwn && !this.#isRecovering) this.#fail(error, onward);
+      if (isOwn && !this.#isRecovering) this.#fail(error, onward, toPage);
       else onward(error);
     };
     const next: Next = (given) =>
@@ -111,16 +113,18 @@ class ExpressRun implements RouteWatcher {
       if (!isPromise(result)) return result;
       this.#watch(result);
       // A rejection stays one, because Express 4 and 5 treat it differently. A wrapper may have passed it on already.
-      return result.then(undefined, (error) =>
-        hasFailed ? undefined : new Promise((_, reject) => fail(error, reject)),
-      );
+      // A thrown answer goes on from here, so that its page has the handler's async context.
+      const reject = (error: unknown) =>
+        new Promise((resolve, pass) => fail(error, pass, () => resolve(call.next(error))));
+      return result.then(undefined, (error) => (hasFailed ? undefined : reject(error)));
     } catch (error) {
       return next(error);
     }
   }
 
-  #fail(error: unknown, onward: Next): void {
+  #fail(error: unknown, onward: Next, toPage = onward): void {
     if (this.#late === undefined) onward(error);
+    else if (this.#guarded.awaitsPageFor(error)) toPage(error);
     else if (this.#attempt.hasOutcome) this.#late.push(() => onward(error));
     else {
       this.#onward = onward;

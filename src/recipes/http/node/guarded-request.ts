@@ -36,6 +36,11 @@ export class NodeGuardedRequest<
     return this.#held?.isInterrupted === true;
   }
 
+  /** Returns whether the error handler's page for a thrown value would be stored as the response. */
+  awaitsPageFor(thrown: unknown): boolean {
+    return this.#held?.awaitsPageFor(thrown) === true;
+  }
+
   /**
    * Answers the request.
    * @param start starts the handler, and tells the attempt of its promises and errors.
@@ -55,8 +60,9 @@ export class NodeGuardedRequest<
       presetHeaders: () => pairsOf(response.getHeaders()),
       isAnswered: () => response.headersSent,
       args: () => [request, response],
-      run: (run, attempt) => {
+      run: (run, attempt, isAnswer) => {
         this.#held = new HeldResponse(request, response, attempt, this.layers, {
+          isAnswer,
           outcomeOf: (own) => (own.status === 404 && !this.isRouted ? { ...own, isUnrouted: true } : own),
           onInterrupt,
         });

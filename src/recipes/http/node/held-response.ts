@@ -2,6 +2,7 @@ import { type Attempt, isTimeoutStatus } from '../attempt.ts';
 import { divert } from '../divert.ts';
 import type { Layers } from '../layers.ts';
 import type { Answer, HeaderPairs, HttpResponse } from '../responses.ts';
+import { type IsAnswer, standInFor } from '../thrown.ts';
 import { Capture, conversionsOf } from './capture.ts';
 import { DisconnectFilter, isClosed } from './disconnect-filter.ts';
 import type { NodeRequest } from './request.ts';
@@ -14,6 +15,7 @@ type Request = NodeRequest & { readonly timedout?: boolean; clearTimeout?(): voi
 interface Framework {
   /** Returns the headers that are set so far, if the framework keeps some outside the response of Node. */
   headers?(): HeaderPairs;
+  readonly isAnswer: IsAnswer;
   outcomeOf(response: HttpResponse): Answer;
   onInterrupt?(): void;
 }
@@ -134,6 +136,15 @@ export class HeldResponse {
     this.isEmptyInDoubt = true;
     this.#attempt.fallBackOn(response, mayBeTimeout);
     this.#disconnectFilter.noteSent(response, mayBeTimeout);
+  }
+
+  /** Returns whether a thrown value is to go to the error handler now, whose page is then the handler's response. */
+  awaitsPageFor(thrown: unknown): boolean {
+    if (this.#attempt.hasOutcome || this.isInterrupted || this.hasBegun) return false;
+    if (!this.#framework.isAnswer(thrown)) return false;
+    // The error handler may never answer.
+    this.#attempt.fallBackOn(standInFor(thrown, this.headAtStart.allHeaders ?? this.headAtStart.headers), true);
+    return true;
   }
 
   /** Notes the handler's head before other code calls these methods. */

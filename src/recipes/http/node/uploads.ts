@@ -1,4 +1,4 @@
-import { bodyIsGone, boundaryIn, warnOfHiddenFiles } from '../bodies.ts';
+import { bodyIsGone, boundaryIn } from '../bodies.ts';
 import type { NodeRequest } from './request.ts';
 
 /** The object in which body parsers leave their results. `file` and `files` are those of multer and express-fileupload. */
@@ -14,35 +14,42 @@ export interface Parsed {
  * Returns the fields and the files of a multipart body that a parser has read.
  * @throws BadInputError if the content of a file is not in memory.
  */
-export function formIn(
-  { body, file, files }: Parsed,
-  headers: NodeRequest['headers'],
-): [fields: unknown, uploads: unknown[]] {
+export function formIn({ body, file, files }: Parsed): [fields: unknown, uploads: unknown[]] {
   const uploads = [file ?? [], Object.values(files ?? {})].flat(2).map((upload) => {
     const { fieldname, originalname, name, mimetype, size, buffer, data = buffer } = Object(upload);
     if (data === undefined || data.length !== size) throw bodyIsGone();
     return [fieldname, originalname ?? name, mimetype, new Blob([data])];
   });
   const fields = ArrayBuffer.isView(body) || typeof body !== 'object' ? [] : Object.entries(body ?? {});
-  if (uploads.length === 0 && typeof body === 'object' && !ArrayBuffer.isView(body) && mayLackFile(fields, headers)) {
-    warnOfHiddenFiles();
-  }
   if (!fields.some(([, value]) => [value].flat().some(isPart))) return [body, uploads];
   return [fields.map(([name, value]) => [name, [value].flat().map(contentOf)]), uploads];
 }
 
-/** Returns whether a form shows no file, though its request had room for a further part, or has no stated length. */
-function mayLackFile(fields: [string, unknown][], headers: NodeRequest['headers']): boolean {
+/**
+ * Returns whether a form shows no file, though its request had room for a further part, or has no stated length. A parser
+ * that leaves `files`, even an empty one, has listed all that it keeps.
+ */
+export function mayLackFile({ body, file, files }: Parsed, headers: NodeRequest['headers']): boolean {
+  if (file !== undefined || files !== undefined || typeof body !== 'object' || ArrayBuffer.isView(body)) return false;
   const boundary = boundaryIn(headers['content-type']?.toString());
   const frame = `--${boundary}\r\nContent-Disposition: form-data; name=""\r\n\r\n\r\n`.length;
   let rest = Number(headers['content-length'] ?? Number.POSITIVE_INFINITY) - `--${boundary}--`.length;
-  for (const [name, values] of fields) {
-    for (const value of [values].flat()) {
-      if (isPart(value) || ArrayBuffer.isView(value) || value instanceof Blob) return false;
-      rest -= frame + Buffer.byteLength(typeof value === 'string' ? name + value : name);
-    }
+  for (const [name, value] of fieldsIn(body)) {
+    if (isPart(value) || ArrayBuffer.isView(value) || value instanceof Blob) return false;
+    rest -= frame + Buffer.byteLength(typeof value === 'string' ? name + value : name);
   }
   return rest > frame;
+}
+
+/** Yields each value with its name. multer nests names such as `to[city]` in objects without a prototype. */
+function* fieldsIn(body: object | null, prefix = ''): Generator<[name: string, value: unknown]> {
+  for (const [key, values] of Object.entries(body ?? {})) {
+    const name = prefix === '' ? key : `${prefix}[${key}]`;
+    for (const value of [values].flat()) {
+      if (Object.getPrototypeOf(Object(value)) === null) yield* fieldsIn(value, name);
+      else yield [name, value];
+    }
+  }
 }
 
 /** Recognizes a part of @fastify/multipart, which refers to its stream and to all other parts. */

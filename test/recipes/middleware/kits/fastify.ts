@@ -238,7 +238,7 @@ export const fastifyKit: Kit = {
     await app.register(async (child) => {
       if (isMountedTwice(scenario)) await guard(child, innerOf(copy));
       if (scenario.mount === 'not awaited') void guard(child);
-      // Without `await`, the route's own hook comes after the plugin.
+      // Without `await`, Fastify knows the route's own hook before the plugin.
       child.post(copy.path, { preHandler: async () => undefined }, handlerOf(copy));
     });
     if (scenario.mount === 'after the routes') await guard(app);

@@ -1,0 +1,147 @@
+import type { ServerResponse } from 'node:http';
+import cookie from '@fastify/cookie';
+import multipart from '@fastify/multipart';
+import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
+import express from 'express';
+import fastify from 'fastify';
+import plugin from 'fastify-plugin';
+import { Hono, type MiddlewareHandler } from 'hono';
+import multer from 'multer';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import * as recipes from '../../../src/recipes/index.ts';
+import { createMemoryRegisters, type TestRegisters } from '../../../src/testing/index.ts';
+import { listenerOf } from '../frameworks.ts';
+import { clientOf, formOf } from '../http-client.ts';
+
+// The parts of a request, a response or a framework that the middleware cannot see.
+
+let registers: TestRegisters;
+beforeEach(() => {
+  registers = createMemoryRegisters({ timeoutMs: 30_000 });
+});
+afterEach(() => registers[Symbol.asyncDispose]());
+
+const OPTIONS = { scope: 'pay', callerOf: () => 'ann', waitMs: 0 };
+const refusal = (words: string) => ({ status: 500, isReplay: false, body: expect.stringContaining(words) });
+const expressApp = () => express().set('env', 'test');
+const payer = () => vi.fn<express.RequestHandler>((_, response) => void response.send('paid'));
+
+describe('a multipart parser before the middleware', () => {
+  const divert: express.RequestHandler = (request, _, next) => {
+    Object.assign(request, { uploads: request.files, files: undefined });
+    next();
+  };
+  async function start(parsers: express.RequestHandler[], options = {}) {
+    const [handler, guard] = [payer(), recipes.expressIdempotency(registers, { ...OPTIONS, ...options })];
+    return { handler, send: await clientOf(expressApp().post('/pay', ...parsers, guard, handler)) };
+  }
+
+  test('is refused in Express if it keeps a file elsewhere', async () => {
+    const { handler, send } = await start([multer().any(), divert]);
+    for (const content of ['a', 'b']) expect(await send({ body: formOf(content) })).toMatchObject(refusal('payloadOf'));
+    expect(handler).not.toHaveBeenCalled();
+  });
+
+  test('is refused in Fastify if it keeps a file elsewhere', async () => {
+    const app = fastify().register(multipart);
+    app.addHook('preValidation', async (request) => {
+      await request.file().then((file) => file?.toBuffer());
+      request.body = { title: 'Scan' };
+    });
+    await app.register(recipes.fastifyIdempotency(registers, OPTIONS));
+    await app.post('/pay', async () => 'paid').ready();
+    expect(await (await clientOf(app.routing))({ body: formOf('a') })).toMatchObject(refusal('payloadOf'));
+  });
+
+  const keepBytes: express.RequestHandler = (request, _, next) => {
+    Object.assign(request, { rawBody: request.body, body: { title: 'Scan' } });
+    next();
+  };
+  test.each([
+    ['payloadOf', [multer().any(), divert], { payloadOf: (request: object) => Object(request).uploads[0].buffer }],
+    ['rawBody', [express.raw({ type: '*/*' }), keepBytes], {}],
+  ])('may keep a file elsewhere with %s', async (_, parsers, options) => {
+    const { send } = await start(parsers, options);
+    for (const isReplay of [false, true])
+      expect(await send({ body: formOf('a') })).toMatchObject({ status: 200, isReplay });
+    expect(await send({ body: formOf('b') })).toMatchObject({ status: 422 });
+  });
+
+  test('may get nested fields without a file', async () => {
+    const body = new FormData();
+    for (const name of ['to[name]', 'to[city]', 'to[street]', 'tags[]', 'tags[]']) body.append(name, 'Grüße');
+    expect(await (await start([multer().none()])).send({ body })).toMatchObject({ body: 'paid' });
+  });
+
+  test('may drop a file, if it lists those that it keeps', async () => {
+    const { send } = await start([multer({ fileFilter: (_request, _file, done) => done(null, false) }).any()]);
+    expect(await send({ body: formOf('a') })).toMatchObject({ body: 'paid' });
+  });
+});
+
+describe('a version with other private parts is refused', () => {
+  const UNKNOWN = 'does not know this version';
+
+  test.each(['route', 'app'])('in Express, mounted on the %s', async (place) => {
+    const [app, handler, guard] = [expressApp(), payer(), recipes.expressIdempotency(registers, OPTIONS)];
+    if (place === 'app') app.use(guard);
+    const route = app.route('/pay').post(place === 'app' ? [handler] : [guard, handler]);
+    Object.assign(route, { stack: { ...route.stack, length: route.stack.length } });
+    const send = await clientOf(app);
+    expect(await send()).toMatchObject(refusal(UNKNOWN));
+    expect(await send()).toMatchObject({ isReplay: false });
+    expect(handler).not.toHaveBeenCalled();
+  });
+
+  test('in Hono, only if middleware follows', async () => {
+    const hide: MiddlewareHandler = (context, next) => {
+      Object.setPrototypeOf(context.req, Object.create(Object.getPrototypeOf(context.req)));
+      return next();
+    };
+    const app = new Hono().onError((error, context) => context.text(`${error}`, 500));
+    app.use(hide, recipes.honoIdempotency(registers, OPTIONS));
+    app.put('/pay', (_, next) => next()).all('/pay', (context) => context.text('paid'));
+    const send = await clientOf(listenerOf(app));
+    for (const isReplay of [false, true]) {
+      expect(await send({ method: 'PUT' })).toMatchObject(refusal(UNKNOWN));
+      expect(await send()).toMatchObject({ body: 'paid', isReplay });
+    }
+  });
+
+  test.each(['fastify.reply.serializer', 'fastify.reply.setCookies'])('in Fastify, without %s', async (description) => {
+    const app = fastify().register(cookie);
+    app.addHook('onRequest', async (_, reply) => {
+      for (const symbol of Object.getOwnPropertySymbols(reply))
+        if (symbol.description === description) Reflect.deleteProperty(reply, symbol);
+    });
+    // Fastify itself needs its serializer for an error page.
+    app.setErrorHandler((error, _, reply) => void reply.hijack().raw.writeHead(500).end(`${error}`));
+    await app.register(recipes.fastifyIdempotency(registers, OPTIONS));
+    await app.post('/pay', async (_, reply) => void reply.hijack().raw.end('paid')).ready();
+    const send = await clientOf(app.routing);
+    for (const _ of [1, 2]) expect(await send()).toMatchObject(refusal(UNKNOWN));
+  });
+
+  test("but not a service's own setCookie in Fastify", async () => {
+    const app = fastify().register(plugin(async (own) => void own.decorateReply('setCookie', (() => 0) as never)));
+    await app.register(recipes.fastifyIdempotency(registers, OPTIONS));
+    await app.post('/pay', async () => 'paid').ready();
+    expect(await (await clientOf(app.routing))()).toMatchObject({ body: 'paid' });
+  });
+});
+
+test.each([{}, { replayHeaders: [] }])(
+  'a response that went past Hono is not replayed as a success, with %j',
+  async (options) => {
+    const handler = vi.fn(({ env }) => {
+      (env.outgoing as ServerResponse).writeHead(402).end('poor');
+      return RESPONSE_ALREADY_SENT;
+    });
+    const guard = recipes.honoIdempotency(registers, { ...OPTIONS, waitMs: 5_000, ...options });
+    const send = await clientOf(listenerOf(new Hono().post('/pay', guard, handler)));
+    expect(await send()).toMatchObject({ status: 402, body: 'poor' });
+    const retry = await send({ signal: AbortSignal.timeout(10_000) });
+    expect(retry).toMatchObject({ status: 500, body: expect.stringContaining('could not be kept') });
+    expect(handler).toHaveBeenCalledTimes(1);
+  },
+);
