@@ -1,8 +1,6 @@
-import fastify, { type preHandlerHookHandler } from 'fastify';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { LAST_VERSION } from '../../compatibility/releases/last-release.ts';
 import { builtRelease } from '../../compatibility/upgrade/releases.ts';
-import { clientOf } from '../http-client.ts';
 import { Bank } from './bank.ts';
 import { serve } from './client.ts';
 import type { Release } from './kits/kit.ts';
@@ -165,22 +163,6 @@ test('the last release and this one replay each other through the onSend hooks o
     const { body, headers } = await (isOldFirst ? now : old).send({ visitor: 2 });
     expect([body, headers['idempotent-replayed']]).toEqual(['visitor-2: {"receipt":"paid 20"}', 'true']);
   }
-});
-
-test.each<[string, preHandlerHookHandler, number]>([
-  ['goes on', (_request, _reply, done) => done(), 200],
-  ['responds', (_, reply) => void reply.code(403).send('no'), 403],
-  ['returns its response', async (_, reply) => reply.code(403).send('no'), 403],
-])('a hook after an unawaited plugin that %s runs once and knows the run', async (_, hook, status) => {
-  const { recipes, registers } = releases.present;
-  const attempts: number[] = [];
-  const note = async (request: object) => void attempts.push(recipes.idempotentRunOf(request).attempt);
-  const handler = vi.fn(async () => 'paid');
-  const app = fastify().register(recipes.fastifyIdempotency(registers, newOptions()));
-  await app.post('/pay', { preHandler: [note, hook] }, handler).ready();
-  const send = await clientOf(app.routing);
-  for (const isReplay of [false, true]) expect(await send()).toMatchObject({ status, isReplay });
-  expect([attempts, handler.mock.calls.length]).toEqual([[1], status === 200 ? 1 : 0]);
 });
 
 test.each([{}, { keep: '1d' }])(

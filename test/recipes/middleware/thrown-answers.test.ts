@@ -1,5 +1,6 @@
 import { AsyncResource } from 'node:async_hooks';
 import type { RequestListener } from 'node:http';
+import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
 import express from 'express';
 import fastify, { type FastifyInstance, type RouteHandlerMethod } from 'fastify';
@@ -72,6 +73,14 @@ test.each<[string, (handler: () => never) => RequestListener | Promise<RequestLi
     const { status, body } = await send({ key });
     expect([status, await send({ key })]).toMatchObject([402, { status, body, isReplay: true }]);
   }
+});
+
+test("Express 4 replays the page for an async handler's rejection, which it would leave unhandled", async () => {
+  const express4: typeof express = createRequire(import.meta.url)('express4');
+  const guard = recipes.expressIdempotency(registers, OPTIONS);
+  const app = express4().set('env', 'test');
+  const send = await clientOf(app.post('/pay', guard, async () => fail(errorWith(402))));
+  for (const isReplay of [false, true]) expect(await send()).toMatchObject({ status: 402, isReplay });
 });
 
 describe('Fastify', () => {

@@ -4,7 +4,6 @@ import multipart from '@fastify/multipart';
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
 import express from 'express';
 import fastify from 'fastify';
-import plugin from 'fastify-plugin';
 import { Hono, type MiddlewareHandler } from 'hono';
 import multer from 'multer';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -123,7 +122,7 @@ describe('a version with other private parts is refused', () => {
   });
 
   test("but not a service's own setCookie in Fastify", async () => {
-    const app = fastify().register(plugin(async (own) => void own.decorateReply('setCookie', (() => 0) as never)));
+    const app = fastify().decorateReply('setCookie', (() => 0) as never);
     await app.register(recipes.fastifyIdempotency(registers, OPTIONS));
     await app.post('/pay', async () => 'paid').ready();
     expect(await (await clientOf(app.routing))()).toMatchObject({ body: 'paid' });
