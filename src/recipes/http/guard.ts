@@ -12,20 +12,11 @@ import { fingerprintsOf } from './bodies.ts';
 import type { Exchange } from './exchange.ts';
 import { forwardLiteralKey, keyMeantBy, literalKeyIn } from './keys.ts';
 import { type HttpIdempotencyOptions, parseHttpOptions } from './options.ts';
-import {
-  Abandoned,
-  BodyTooLarge,
-  forFramework,
-  NO_KEY,
-  problemOf,
-  responseFor,
-  responseTo,
-  SEVERAL_KEYS,
-  warnIfResponse,
-} from './problems.ts';
+import { Abandoned, BodyTooLarge, forFramework, NO_KEY, problemOf, responseTo, SEVERAL_KEYS } from './problems.ts';
 import type { Answer, HeaderPairs } from './responses.ts';
 import { holdsKey, setRun } from './runs.ts';
 import { bytesOf, replayOf } from './stored.ts';
+import { responseFor, standInFor } from './thrown.ts';
 
 /** Frees the key of an outcome that is not to be kept. */
 class Release extends Error {}
@@ -141,10 +132,10 @@ export class Guard<Args extends unknown[]> {
     const attempt = new Attempt(settings.patienceMs - lease.ageMs, isKept);
     lease.limitBy(() => (attempt.seemsGivenUp ? settings.patienceMs : undefined));
     visit.preset = exchange.presetHeaders();
-    const outcome = exchange.run(run, attempt);
+    const outcome = exchange.run(run, attempt, (thrown) => this.#isAnswer(thrown, attempt));
     visit.outcome = outcome;
     const own = await attempt.toStore(outcome).catch((error: unknown) => {
-      warnIfResponse(error);
+      if (this.#isAnswer(error, attempt)) return standInFor(error, visit.preset ?? []);
       if (settings.releaseOnError || isReleasing(responseFor(error))) return undefined;
       // A handler may pass on an error, as at a deadline of its own, and keep running.
       lease.keepFor(attempt.ended());
@@ -159,6 +150,14 @@ export class Guard<Args extends unknown[]> {
     await attempt.ended();
     clearTimeout(timer);
     throw new Release();
+  }
+
+  /** A redirect is no error. An error after a disconnect may be about the connection, and not about the request. */
+  #isAnswer(thrown: unknown, attempt: Attempt): boolean {
+    const { settings, isReleasing } = this.#options;
+    const response = responseFor(thrown);
+    if (response.status >= 400 && (settings.releaseOnError || attempt.isCutShort)) return false;
+    return response.status < 500 && !isReleasing(response);
   }
 
   async #fingerprintsOf(exchange: Exchange<Args>): Promise<Fingerprints> {
