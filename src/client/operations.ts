@@ -16,6 +16,7 @@ import type { Requester } from './requests/requester.ts';
 import { settle } from './requests/settle.ts';
 import { settleWrite } from './requests/settle-write.ts';
 import { previewOf } from './retiring/preview.ts';
+import { assertNoRandomIds } from './retiring/random-ids.ts';
 import { askOutlook, requestRetirement } from './retiring/request.ts';
 import type { AskedRule } from './retiring/rule.ts';
 
@@ -135,11 +136,16 @@ export class ClientOperations {
     return listNames(this.#options, pattern, options);
   }
 
-  /** See `requestRetirement`. */
-  retire(asked: AskedRule, { signal, timeoutMs = this.#options.timeoutMs }: CallOptions): Promise<RetireOutcome> {
+  /** See `assertNoRandomIds` and `requestRetirement`. */
+  async retire(asked: AskedRule, call: CallOptions): Promise<RetireOutcome> {
+    const { signal, timeoutMs = this.#options.timeoutMs } = call;
+    await assertNoRandomIds(asked.rule, {
+      read: (name) => this.read(name, call),
+      list: (pattern, range) => this.list(pattern, { ...call, ...range }),
+    });
     // If the request fails, this only makes some reads ask the members.
     this.#options.retired.apply([markAt(asked.rule, Date.now())]);
-    return requestRetirement({ ...this.#options, timeoutMs, signal }, asked);
+    return await requestRetirement({ ...this.#options, timeoutMs, signal }, asked);
   }
 
   /** See `previewOf`. */

@@ -78,7 +78,7 @@ export interface RetirePreview {
   readonly examples: string[];
   /** What looks wrong, as the sentences that `stele retire` prints. Absent if nothing does. */
   readonly warnings?: string[];
-  /** The warning for which `stele retire` refuses the rule: it would erase registers by chance. Usually absent. */
+  /** The warning for which a first time mark is refused: it would erase registers by chance. Usually absent. */
   readonly danger?: string;
 }
 

@@ -184,7 +184,9 @@ export interface ClientMethods<Input = unknown, Value = unknown> {
 
   /**
    * Closes names for ever, and has their values erased. It cannot be undone, and repeating it is harmless.
-   * @throws BadInputError for an invalid name or mark, an unknown option, or `before` or `keep` set to `undefined`.
+   * @throws BadInputError for an invalid name or mark, an unknown option, or `before` or `keep` set to `undefined`;
+   * and for the first time mark of a name, if it would erase random ids by chance.
+   * @throws UnavailableError if those ids could not be listed. Nothing was retired.
    * @throws RefusedError if this call retired nothing: NATS does not permit it (403), the mark is in the future (400),
    * or the limit of rules is reached (413).
    * @throws UnknownOutcomeError if there was no certain answer. Call it again.
