@@ -44,6 +44,13 @@ describe('idempotency keys beside the last release', () => {
     return { scope, handler, copy };
   }
 
+  /** The same in a scope with a time mark, whose keys have the same names in both releases. */
+  async function markedService(keep: string | undefined) {
+    const made = service();
+    if (keep !== undefined) await cluster.registers.retire(made.scope, { keep });
+    return made;
+  }
+
   const summaryOf = async (answer: Promise<Response>) => {
     const response = await answer;
     return response.ok ? await response.text() : response.status;
@@ -66,7 +73,7 @@ describe('idempotency keys beside the last release', () => {
       ['7d', uuidAt(Date.now())],
       ['15000d', '01J2HW4YRY0000000000000ABC'],
     ])('are replayed, with keep %s and the key %s', async (keep, key) => {
-      const { handler, copy } = service();
+      const { handler, copy } = await markedService(keep);
       await copy(first, { keep })(key);
       expect(await summaryOf(copy(second, { keep })(key))).toBe('paid');
       expect(await summaryOf(copy(second, { keep })(key, 'other'))).toBe(422);
@@ -92,7 +99,7 @@ describe('idempotency keys beside the last release', () => {
       ['their time is far ahead', '1d', uuidAt(Date.UTC(2090, 0))],
       ['a strict mark skips them', '15000d', '0123456789abcdef0123456789'],
     ])('do not run again if %s', async (_, keep, key) => {
-      const { handler, copy } = service();
+      const { handler, copy } = await markedService(keep);
       await copy(first, { keep })(key);
       expect(await summaryOf(copy(second, { keep })(key))).toBe('paid');
       expect(handler).toHaveBeenCalledTimes(1);
@@ -128,7 +135,7 @@ describe('idempotency keys beside the last release', () => {
   describe.each(['old', 'now'] as const)('of a scope that the %s release uses', (which) => {
     test.each(CHANGES)('with keep %s go on beside a route with keep %s, which warns', async (before, after) => {
       const warnings = catchWarnings();
-      const { scope, handler, copy } = service();
+      const { scope, handler, copy } = await markedService(before ?? after);
       await copy(which, { keep: before })('a');
       for (const release of ['now', 'old', 'now'] as const) {
         expect(await summaryOf(copy(release, { keep: after })('b'))).toBe('paid');
@@ -162,7 +169,7 @@ describe('idempotency keys beside the last release', () => {
   });
 
   test.each(CHANGES)('do not run again after a change from keep %s to keep %s', async (before, after) => {
-    const { handler, copy } = service();
+    const { handler, copy } = await markedService(before ?? after);
     const keys = ['a', uuidAt(Date.now())];
     for (const keep of [before, after, before]) {
       for (const key of keys) expect(await summaryOf(copy('now', { keep })(key))).toBe('paid');
@@ -171,7 +178,7 @@ describe('idempotency keys beside the last release', () => {
   });
 
   test.each(CHANGES.slice(1))('run once while copies with keep %s and keep %s run', async (before, after) => {
-    const { handler, copy } = service();
+    const { handler, copy } = await markedService(before);
     const [left, changed] = [copy('now', { keep: before }), copy('now', { keep: after })];
     await left('first');
     await changed('second');
