@@ -144,7 +144,7 @@ describe('idempotency keys that are kept for an hour', () => {
   /** Returns the names that the rule covers at a time. */
   async function coveredAt(afterStartMs: number): Promise<string[]> {
     setClock(afterStartMs);
-    return (await registers.retire('pay', { keep: '1h', dryRun: true })).examples;
+    return (await registers.retire('pay._keys', { keep: '1h', dryRun: true })).examples;
   }
 
   test.each([0, 1, HOUR_MS, PERIOD_MS - 1])('meet a request of %i ms into a period, on any clock', async (firstMs) => {
@@ -171,7 +171,9 @@ describe('idempotency keys that are kept for an hour', () => {
   test('are stored below the times of two periods, all of which a mark covers in the end', async () => {
     setClock(0);
     const hash = (await call('cart 17')).id.slice(0, 32);
-    const [one, two] = ['038c0a5d-6e40', '038c0a98-f0a0'].map((time) => `pay.${time}-7000-8000-000000000000.${hash}`);
+    const [one, two] = ['038c0a5d-6e40', '038c0a98-f0a0'].map(
+      (time) => `pay._keys.${time}-7000-8000-000000000000.${hash}`,
+    );
     const stored = async () => {
       const names: string[] = [];
       for await (const { name } of registers.list('pay.>')) if (name.includes(hash)) names.push(name);
@@ -272,5 +274,5 @@ test('the members retire a key with a time by themselves, and it never runs agai
   await expect.poll(statusOf, { timeout: 25_000, interval: 200 }).toBe(410);
   // On a busy machine, the key may expire before its first request.
   expect(handler.mock.calls.length).toBeLessThanOrEqual(1);
-  expect(await registers.retire('pay', { dryRun: true })).toEqual({ covered: 1, examples: ['pay.idempotency.keep'] });
+  expect(await registers.retire('pay', { dryRun: true })).toEqual({ covered: 1, examples: ['pay._keys.keep'] });
 });

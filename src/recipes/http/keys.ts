@@ -1,5 +1,5 @@
 import type { Registers } from '../../index.ts';
-import { firstChainOf, type KeyedRequest } from '../idempotent/chains.ts';
+import { earlierChainOf, firstChainOf, type KeyedRequest } from '../idempotent/chains.ts';
 import type { Settings } from '../idempotent/options.ts';
 import { forwardTo, Steps } from '../idempotent/steps.ts';
 
@@ -51,13 +51,12 @@ export async function forwardLiteralKey(
   request: KeyedRequest,
   meant: string | undefined,
 ): Promise<boolean> {
-  const stepsIn = async ({ scope, keep }: NonNullable<Settings['earlier']>) =>
-    new Steps(registers, await firstChainOf(registers, { ...settings, scope, keep, earlier: undefined }, request));
-  const literal = await stepsIn(settings);
+  const { earlier } = settings;
+  const literal = new Steps(registers, await firstChainOf(registers, { ...settings, earlier: undefined }, request));
   if (meant === undefined) {
-    return (
-      ((await literal.find(1)) ?? (settings.earlier && (await (await stepsIn(settings.earlier)).find(1)))) !== undefined
-    );
+    if ((await literal.find(1)) !== undefined) return true;
+    const before = earlier && new Steps(registers, await earlierChainOf(registers, earlier, request));
+    return (await before?.find(1)) !== undefined;
   }
   await literal.note(1, forwardTo(await firstChainOf(registers, settings, { ...request, key: meant }), request));
   return true;

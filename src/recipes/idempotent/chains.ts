@@ -4,7 +4,7 @@ import { ignoreRetired, retirementIn } from '../retired.ts';
 import { type Fingerprints, fingerprintOfTexts, isSameRequest } from './fingerprint.ts';
 import { keepMsOf, type Scope, type Settings } from './options.ts';
 import { escapesStrictMarks, MARGIN_MS, periodsAt, timeIn, tokenOf } from './periods.ts';
-import { ensureScope } from './scopes.ts';
+import { ensureScope, type Layout } from './scopes.ts';
 import { type Chain, forwardTo, Steps } from './steps.ts';
 
 /*
@@ -22,20 +22,20 @@ export interface KeyedRequest extends Fingerprints {
 
 /** Returns the chain at which the history of a key begins. */
 export async function firstChainOf(registers: Registers, settings: Settings, request: KeyedRequest): Promise<Chain> {
-  const { scope, keep, earlier } = settings;
-  const other = await ensureScope(registers, settings);
-  const own = await chainIn(registers, settings, request);
+  const { keep, earlier } = settings;
+  const layout = await ensureScope(registers, settings, 'present');
+  const own = await chainIn(registers, layout, request);
   if (keep !== undefined && outlivesKeep(request.key, keepMsOf(keep))) {
-    const soon = { name: nameAt(scope, tokenOf(Date.now() + MARGIN_MS), own.id), id: own.id };
+    const soon = { name: nameAt(layout.root, tokenOf(Date.now() + MARGIN_MS), own.id), id: own.id };
     await new Steps(registers, own).note(1, forwardTo(soon, request));
   }
-  const first = other === undefined ? own : await meetOtherKeep(registers, other, own, request);
+  const first = await meetOtherKeep(registers, layout, own, request);
   if (earlier === undefined) return first;
   try {
-    const otherBefore = await ensureScope(registers, earlier);
-    const before = await chainIn(registers, earlier, request);
+    const layoutBefore = await ensureScope(registers, earlier, 'earlier');
+    const before = await chainIn(registers, layoutBefore, request);
     await new Steps(registers, before).note(1, forwardTo(first, request));
-    return otherBefore === undefined ? before : await meetOtherKeep(registers, otherBefore, before, request);
+    return await meetOtherKeep(registers, layoutBefore, before, request);
   } catch (error) {
     // The forward of a key with a time expires with the earlier `keep`, which may be the shorter one.
     if (retirementIn(error) === undefined || (await new Steps(registers, first).find(1)) === undefined) throw error;
@@ -43,8 +43,20 @@ export async function firstChainOf(registers: Registers, settings: Settings, req
   }
 }
 
+/** Returns the chain of a key in an earlier scope, without forwarding it to the present one. */
+export async function earlierChainOf(registers: Registers, earlier: Scope, request: KeyedRequest): Promise<Chain> {
+  const layout = await ensureScope(registers, earlier, 'earlier');
+  return await meetOtherKeep(registers, layout, await chainIn(registers, layout, request), request);
+}
+
 /** Returns the chain that a request has under the other `keep` of its scope if it began only there, or else its own. */
-async function meetOtherKeep(registers: Registers, other: Scope, own: Chain, request: KeyedRequest): Promise<Chain> {
+async function meetOtherKeep(
+  registers: Registers,
+  { other }: Layout,
+  own: Chain,
+  request: KeyedRequest,
+): Promise<Chain> {
+  if (other === undefined) return own;
   try {
     const theirs = new Steps(registers, await chainIn(registers, other, request));
     if (theirs.name === own.name) return own;
@@ -65,14 +77,18 @@ function outlivesKeep(key: string, keepMs: number): boolean {
 }
 
 /** Returns the chain of a key in one scope. `periods.ts` explains the names under `keep`. */
-async function chainIn(registers: Registers, { scope, keep }: Scope, { caller, key }: KeyedRequest): Promise<Chain> {
+async function chainIn(
+  registers: Registers,
+  { scope, keep, root }: Layout,
+  { caller, key }: KeyedRequest,
+): Promise<Chain> {
   const id = await fingerprintOfTexts([scope, caller, key]);
-  if (keep === undefined) return { name: `${scope}.${id}`, id };
-  if (timeIn(key, keepMsOf(keep)) !== undefined) return { name: nameAt(scope, key, id), id };
+  if (keep === undefined) return { name: `${root}.${id}`, id };
+  if (timeIn(key, keepMsOf(keep)) !== undefined) return { name: nameAt(root, key, id), id };
   const periods = periodsAt(Date.now(), keepMsOf(keep));
   let winner: Uint8Array = new TextEncoder().encode(periods[0]);
-  for (const period of periods) winner = (await untyped(registers).write(nameAt(scope, period, id), winner)).bytes;
-  return { name: nameAt(scope, new TextDecoder().decode(winner), id), id };
+  for (const period of periods) winner = (await untyped(registers).write(nameAt(root, period, id), winner)).bytes;
+  return { name: nameAt(root, new TextDecoder().decode(winner), id), id };
 }
 
-const nameAt = (scope: string, token: string, id: string) => `${scope}.${token}.${id.slice(0, HASH_DIGITS)}`;
+const nameAt = (root: string, token: string, id: string) => `${root}.${token}.${id.slice(0, HASH_DIGITS)}`;

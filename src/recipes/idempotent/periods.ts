@@ -1,8 +1,9 @@
 /*
- * With `keep`, the chain of a key is below a token with a time, `<scope>.<token>.<hash>`, so that a mark retires it.
+ * With `keep`, the chain of a key is below a token with a time, `<root>.<token>.<hash>`, so that a mark retires it.
+ * `scopes.ts` chooses the root.
  *
  * A key that has a time is that token. For any other key, time is divided into periods that are a little longer than
- * `keep`, and the register `<scope>.<period>.<hash>` names the period that has the chain. A call proposes its own period
+ * `keep`, and the register `<root>.<period>.<hash>` names the period that has the chain. A call proposes its own period
  * there, then proposes the winner for the next period, and follows the winner of that. Calls less than `keep` apart are
  * in the same period or in adjacent ones, so they share a register, and follow the same winner.
  *

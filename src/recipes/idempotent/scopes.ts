@@ -1,78 +1,158 @@
 import { LRUCache } from 'lru-cache';
-import { RefusedError, type RegisterClient, type Registers } from '../../index.ts';
+import { BadInputError, RefusedError, type RegisterClient, type Registers } from '../../index.ts';
 import { clientOf } from '../doubles.ts';
-import { isRetired } from '../retired.ts';
+import { ignoreRetired, isRetired } from '../retired.ts';
 import { warnOnce } from '../warnings.ts';
 import { keepMsOf, type Scope } from './options.ts';
-import { type OtherUse, otherKeysIn } from './unrecorded-scopes.ts';
+import { hasPermanentKeys, type OtherUse, otherKeysIn } from './unrecorded-scopes.ts';
 
 /*
- * The names of a key's registers depend on `keep`, so a copy with another `keep` would run the key again. The first copy
- * with a `keep` records it in `<scope>.idempotency.keep`. A copy with another one warns, and looks for its keys under
- * the other names too. It does not refuse to run, because a scope may already hold keys of several kinds.
+ * The names of a key's registers depend on `keep`, so all copies of a service must agree on it. The first copy with a
+ * `keep` decides the layout of a scope for ever, in the record `<scope>.idempotency.keep`.
+ *
+ * - Nested: the keys, their `keep` and their rule are below `<scope>._keys`, so the rule covers nobody else's registers.
+ *   Any other `keep` is refused. The record is `NESTED`, and is then retired: a release that knows only the flat layout
+ *   fails when it reads the record, before it sets a rule or runs a key again.
+ * - Flat, if the scope itself had a time mark: the keys are directly below it, and the record is their `keep`. Such a
+ *   scope may hold keys of several kinds, or have held them until they expired. So a copy with another `keep` warns, and
+ *   looks for its keys under the other names too.
+ *
+ * Keys without a `keep` are directly below their scope, and need neither a record nor a rule.
  */
 
+/** Where the keys of a scope are. */
+export interface Layout extends Scope {
+  /** The name below which they are. */
+  readonly root: string;
+  /** The other settings under which the scope may have keys. */
+  readonly other?: Layout | undefined;
+}
+
+/** A scope that a service only names in `earlier` is taken as it is, and never refused. */
+type Role = 'present' | 'earlier';
+
+const NESTED = 'nested';
 /** A month that every time mark covers. */
 const LONG_AGO = '1970-01';
 const SCOPES_REMEMBERED = 10_000;
 
 /** The scopes of each client that have passed the check, or are being checked. */
-const checks = new WeakMap<Registers, LRUCache<string, Promise<Scope | undefined>>>();
+const checks = new WeakMap<Registers, LRUCache<string, Promise<Layout>>>();
 
 /**
- * Checks the `keep` of a scope, and makes sure that the members retire its old keys. After one success it sends nothing.
- * @returns the scope with the other `keep` under which it has keys, if there is one and it is known.
+ * Returns the layout of a scope, and makes sure that the members retire its old keys. After one success it sends nothing.
+ * @throws BadInputError if the scope cannot be used with this `keep`.
  * @throws the errors of `RegisterClient.retire`.
  */
-export function ensureScope(registers: Registers, { scope, keep }: Scope): Promise<Scope | undefined> {
+export function ensureScope(registers: Registers, { scope, keep }: Scope, role: Role): Promise<Layout> {
   // With `max`, each client would reserve the room for all scopes at once.
   const scopes = checks.get(registers) ?? new LRUCache({ maxSize: SCOPES_REMEMBERED, sizeCalculation: () => 1 });
-  const both = `${scope} ${keep}`;
-  const known = scopes.get(both);
+  const use = `${scope} ${keep} ${role}`;
+  const known = scopes.get(use);
   if (known !== undefined) return known;
-  const checking = check(clientOf(registers)?.untyped(), { scope, keep }).catch((error: unknown) => {
-    scopes.delete(both);
+  const checking = check(clientOf(registers)?.untyped(), { scope, keep }, role).catch((error: unknown) => {
+    scopes.delete(use);
     throw error;
   });
-  checks.set(registers, scopes.set(both, checking));
+  checks.set(registers, scopes.set(use, checking));
   return checking;
 }
 
-async function check(client: RegisterClient | undefined, { scope, keep }: Scope): Promise<Scope | undefined> {
-  if (client === undefined) return undefined;
-  const isMarked = await isRetired(client.read(`${scope}.${LONG_AGO}`));
-  // Keys are only stored under a `keep` once their scope has a mark.
-  if (keep === undefined && !isMarked) return undefined;
-  const other = await otherUseOf(client, { scope, keep });
-  if (other !== undefined) {
-    warnOnce(
-      `The scope ${scope} is in use ${other === 'unknown' ? 'with an unknown keep' : described(other.keep)}, and here ${described(keep)}. A key that reaches both may run twice. Give each keep a scope of its own, and name the present scope and keep in the option earlier.`,
+async function check(client: RegisterClient | undefined, wanted: Scope, role: Role): Promise<Layout> {
+  if (client === undefined) return flat(wanted);
+  const { scope, keep } = wanted;
+  const [record, isMarked] = await Promise.all([recordIn(client, scope), hasMark(client, scope)]);
+  // Keys are only stored under a `keep` once they have a mark.
+  if (keep === undefined && !isMarked && record !== NESTED) return flat(wanted);
+  if (record !== undefined) return await recorded(client, wanted, role, record);
+  if (isMarked) {
+    const other = await otherKeysIn(client, wanted);
+    if (other !== undefined || keep === undefined) return beside(wanted, other);
+    return await recorded(client, wanted, role, await propose(client, scope, keep));
+  }
+  if (await hasPermanentKeys(client, scope)) {
+    if (role === 'present') throw usedOtherwise(wanted, undefined);
+    return { ...flat({ scope }), other: flat(wanted) };
+  }
+  await client.write(`${rootOf(scope)}.keep`, bytesOf(keep));
+  return await recorded(client, wanted, role, await propose(client, scope, NESTED));
+}
+
+/** Returns the layout that the record of a scope stands for. */
+async function recorded(client: RegisterClient, wanted: Scope, role: Role, record: string): Promise<Layout> {
+  if (record === NESTED) return await nested(client, wanted, role);
+  const used = { scope: wanted.scope, keep: record };
+  if (role === 'present' && !(await hasMark(client, used.scope))) {
+    throw new BadInputError(
+      `The handler did not run: an earlier release has chosen keep "${record}" for the scope ${used.scope}, which has no rule for it. Take a new scope, and set the option earlier to ${spelled(used)}.`,
     );
   }
-  if (keep !== undefined && !isMarked) await setRule(client, scope, keep);
-  return other === 'unknown' ? undefined : other;
+  return beside(wanted, isSameKeep(wanted.keep, record) ? undefined : used);
 }
 
-const described = (keep: string | undefined) => (keep === undefined ? 'without keep' : `with keep "${keep}"`);
-
-/** Returns how else a scope is used. Records its `keep` if it has no record and no other use. */
-async function otherUseOf(client: RegisterClient, { scope, keep }: Scope): Promise<OtherUse> {
-  const name = `${scope}.idempotency.keep`;
-  let bytes = await client.readBytes(name);
+/** Returns the layout of a nested scope, once it has its rule. */
+async function nested(client: RegisterClient, wanted: Scope, role: Role): Promise<Layout> {
+  const { scope } = wanted;
+  const root = rootOf(scope);
+  const [bytes, isMarked] = await Promise.all([client.readBytes(`${root}.keep`), hasMark(client, root)]);
   if (bytes === undefined) {
-    const other = await otherKeysIn(client, { scope, keep });
-    if (other !== undefined || keep === undefined) return other;
-    ({ bytes } = await client.write(name, new TextEncoder().encode(keep)));
+    // Somebody else has retired the record.
+    if (wanted.keep === undefined) return flat(wanted);
+    throw new BadInputError(
+      `The handler did not run: keep needs ${recordOf(scope)}, which is retired. Take a new scope.`,
+    );
   }
-  const recorded = new TextDecoder().decode(bytes);
-  return keep !== undefined && keepMsOf(keep) === keepMsOf(recorded) ? undefined : { scope, keep: recorded };
+  const keep = textOf(bytes);
+  if (role === 'present' && !isSameKeep(wanted.keep, keep)) throw usedOtherwise(wanted, keep);
+  if (!isMarked) await setRules(client, scope, keep);
+  return { scope, keep, root };
 }
 
-/** Asks for the rule. A service needs no right to retire once an operator has set one. */
-async function setRule(client: RegisterClient, scope: string, keep: string): Promise<void> {
-  await client.retire(scope, { keep }).catch((error: unknown) => {
+/** Asks for the rules of a nested scope. A service needs no right to retire once an operator has set the mark. */
+async function setRules(client: RegisterClient, scope: string, keep: string): Promise<void> {
+  try {
+    await client.retire(recordOf(scope));
+    await client.retire(rootOf(scope), { keep });
+  } catch (error) {
     if (!RefusedError.is(error) || error.status !== 403) throw error;
-    const sentence = `The handler did not run: the option keep needs a rule that this user may not set. Ask an operator to run "stele retire ${scope} --keep ${keep}".`;
+    const sentence = `The handler did not run: the option keep needs a rule that this user may not set. Ask an operator to run "stele retire ${rootOf(scope)} --keep ${keep}".`;
     throw new RefusedError(403, sentence, error);
-  });
+  }
 }
+
+/** Returns the layout of a flat scope, and warns if it has another use. */
+function beside({ scope, keep }: Scope, other: OtherUse): Layout {
+  if (other === undefined) return flat({ scope, keep });
+  warnOnce(
+    `The scope ${scope} is in use ${other === 'unknown' ? 'with an unknown keep' : described(other.keep)}, and here ${described(keep)}. A key that reaches both may run twice. Give each keep a scope of its own, and name the present scope and keep in the option earlier.`,
+  );
+  return { ...flat({ scope, keep }), other: other === 'unknown' ? undefined : flat(other) };
+}
+
+function usedOtherwise({ scope, keep }: Scope, used: string | undefined): BadInputError {
+  return new BadInputError(
+    `The handler did not run: the scope ${scope} is in use ${described(used)}, and here ${described(keep)}, so a key could run twice. Take a new scope, and set the option earlier to ${spelled({ scope, keep: used })}.`,
+  );
+}
+
+/** Returns the record of a scope. Undefined if it has none. */
+function recordIn(client: RegisterClient, scope: string): Promise<string | undefined> {
+  return client.readBytes(recordOf(scope)).then((bytes) => bytes && textOf(bytes), nestedIfRetired);
+}
+
+/** Proposes the record of a scope, and returns the one that wins. */
+function propose(client: RegisterClient, scope: string, record: string): Promise<string> {
+  return client.write(recordOf(scope), bytesOf(record)).then(({ bytes }) => textOf(bytes), nestedIfRetired);
+}
+
+const nestedIfRetired = (error: unknown) => ignoreRetired(error) ?? NESTED;
+const hasMark = (client: RegisterClient, name: string) => isRetired(client.read(`${name}.${LONG_AGO}`));
+const flat = ({ scope, keep }: Scope): Layout => ({ scope, keep, root: scope });
+const rootOf = (scope: string) => `${scope}._keys`;
+const recordOf = (scope: string) => `${scope}.idempotency.keep`;
+const isSameKeep = (keep: string | undefined, other: string) =>
+  keep !== undefined && keepMsOf(keep) === keepMsOf(other);
+const described = (keep: string | undefined) => (keep === undefined ? 'without keep' : `with keep "${keep}"`);
+const spelled = ({ scope, keep }: Scope) => `{ scope: "${scope}"${keep === undefined ? '' : `, keep: "${keep}"`} }`;
+const bytesOf = (text?: string) => new TextEncoder().encode(text);
+const textOf = (bytes: Uint8Array) => new TextDecoder().decode(bytes);

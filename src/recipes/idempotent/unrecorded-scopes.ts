@@ -12,7 +12,13 @@ const BEFORE_ULIDS = '01A';
 /** The other settings with which a scope has keys: `unknown` for a `keep` of unknown length, undefined for none. */
 export type OtherUse = Scope | 'unknown' | undefined;
 
-/** Returns how some keys in a scope were stored, if that was not with this `keep`. */
+/** Returns whether a scope has any key without a `keep`, however many other registers it has. */
+export async function hasPermanentKeys(client: RegisterClient, scope: string): Promise<boolean> {
+  for await (const { name } of client.list(`${scope}.*.1`)) if (ID.test(name.slice(scope.length + 1, -2))) return true;
+  return false;
+}
+
+/** Returns how some keys in a flat scope were stored, if that was not with this `keep`. */
 export async function otherKeysIn(client: RegisterClient, { scope, keep }: Scope): Promise<OtherUse> {
   const nowMs = Date.now();
   const keepMs = keep === undefined ? 0 : keepMsOf(keep);

@@ -98,7 +98,7 @@ async function passTime(registers: TestRegisters): Promise<void> {
 
   const names: string[] = [];
   // The registers of a key are below a token with a time.
-  for await (const { name } of registers.list('pay.>')) if (/^pay\.[\da-f]{8}-/.test(name)) names.push(name);
+  for await (const { name } of registers.list('pay.>')) if (/^pay\._keys\.[\da-f]{8}-/.test(name)) names.push(name);
   assert.notEqual(names.length, 0);
   await registers.passTime(4 * DAY_MS);
   for (const name of names) await assert.rejects(registers.read(name), RetiredError);
