@@ -3,6 +3,7 @@ import { beforeAll, expect, test } from 'vitest';
 import { BadInputError, createRegisters, type RegisterClient, RetiredError } from '../../src/index.ts';
 import { startTestCluster, type TestCluster } from '../../src/testing/index.ts';
 import { connectTo } from '../support/connect.ts';
+import { startNatsServer } from '../support/nats-server.ts';
 import { undoAfterFile } from '../support/undo.ts';
 
 const DIGITS = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
@@ -51,4 +52,14 @@ test('a mark that exists can be repeated, changed and stopped', async () => {
 
 test('a mark of the longest name has no ids to look at', async () => {
   expect(await registers.retire('x'.repeat(255), { keep: '7d' })).toEqual({ isNew: true });
+});
+
+test('a user that may retire but not list sets a mark', async () => {
+  const users = '{ user: retirer, password: p, permissions: { publish: ["$RETIRE.>", "_INBOX.>"] } }';
+  const server = await startNatsServer({ config: `authorization: { users: [${users}] }` });
+  undoAfterFile.add(() => server.stop());
+  const nats = await connectTo(server.url, { user: 'retirer', pass: 'p' });
+  nats.subscribe('$RETIRE.>', { callback: (_, request) => request.respond('{"outcome":"retired","isNew":true}') });
+  const retirer = createRegisters(nats, { timeoutMs: 30_000, tryTimeoutMs: 10_000 });
+  expect(await retirer.retire('pay', { keep: '7d' })).toEqual({ isNew: true });
 });

@@ -96,8 +96,10 @@ test('on a nearly full disk it retires without a count', async () => {
   }
   expect(dry).toMatchObject({ code: 0, stdout: said(/dry-run: /), stderr: said(/could not count.*index of names/) });
   expect(dry.stderr).not.toMatch(/request again|Try again/);
-  await expect
-    .poll(() => stele('retire old --yes', '2000'))
-    .toMatchObject({ code: 0, stderr: said(/could not count.*index of names/) });
+  for (const rule of ['days --keep 7d', 'old']) {
+    await expect
+      .poll(() => stele(`retire ${rule} --yes`, '2000'))
+      .toMatchObject({ code: 0, stderr: said(/could not count.*index of names/) });
+  }
   expect(await stele('read old.1')).toMatchObject({ code: 6 });
 });
