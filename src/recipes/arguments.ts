@@ -13,9 +13,17 @@ export function assertText(what: string, value: unknown): void {
   if (typeof value !== 'string') refuse(what, value, 'a string');
 }
 
-/** @throws BadInputError unless the argument is text or a number, which callers can compare with `===`. */
+/** The texts that a missing value turns into. */
+const UNSET = new Set(['', 'undefined', 'null', 'NaN', '[object Object]', '[object Promise]']);
+
+/**
+ * Checks an owner, a candidate or a caller. Everybody with the same one counts as one.
+ * @throws BadInputError unless it is text or a number, which callers can compare with `===`, and is not a missing value.
+ */
 export function assertId(what: string, value: unknown): void {
   if (typeof value !== 'number') assertText(what, value);
+  if (!UNSET.has(String(value).trim())) return;
+  refuse(what, value, 'an id of its own, because everybody with such a missing value would count as one');
 }
 
 /** @throws BadInputError unless the argument is a function. */

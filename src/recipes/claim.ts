@@ -1,6 +1,5 @@
 import type { Registers } from '../index.ts';
 import { assertId } from './arguments.ts';
-import { warnIfUnset } from './warnings.ts';
 
 /** The owner of a name. */
 export interface Claim {
@@ -14,13 +13,13 @@ export interface Claim {
  *
  * Claims cannot be released and do not expire. Names are compared byte by byte, so normalize them first. Two processes
  * that use the same owner both own the name.
+ * @throws BadInputError if the owner is empty, or a text such as `undefined`.
  * @throws the errors of `Registers.write`. After an UnknownOutcomeError, claim it again.
  * @example
  * const { isOurs, owner } = await claim(registers, 'users.ada', 'account-17');
  */
 export async function claim(registers: Registers, name: string, owner: string): Promise<Claim> {
   assertId('The owner', owner);
-  warnIfUnset('The owner of a claim', owner, 'Everybody who passes it owns the name. Give each owner its own id.');
   const { value } = await registers.write(name, owner);
   return { owner: value as string, isOurs: value === owner };
 }

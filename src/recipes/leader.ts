@@ -2,7 +2,6 @@ import type { Registers, WaitOptions } from '../index.ts';
 import { assertCount, assertId, assertText } from './arguments.ts';
 import { endOf } from './ends.ts';
 import { ignoreRetired } from './retired.ts';
-import { warnIfUnset } from './warnings.ts';
 
 /** An epoch of an election and its leader. It ends when the next epoch has a leader. */
 export interface Term {
@@ -46,7 +45,6 @@ async function latestFrom(registers: Registers, election: string, from: number):
  */
 export async function elect(registers: Registers, election: string, candidate: string, ended?: Term): Promise<Term> {
   assertId('The candidate', candidate);
-  warnIfUnset('The candidate', candidate, 'All processes that pass it lead at once. Give each process its own name.');
   for (let epoch = ended === undefined || ended === null ? 1 : epochAfter(ended); ; ) {
     const decided = await registers.write(nameOf(election, epoch), candidate).catch(ignoreRetired);
     if (decided !== undefined) return { epoch, leader: decided.value as string };

@@ -9,12 +9,3 @@ export function warnOnce(sentence: string): void {
   if (typeof globalThis.process?.emitWarning === 'function') process.emitWarning(sentence, 'SteleWarning');
   else console.warn(sentence);
 }
-
-/** The texts that a missing value turns into. */
-const UNSET = new Set(['', 'undefined', 'null', 'NaN', '[object Object]', '[object Promise]']);
-
-/** Warns of an identity that looks like an unset variable, because everybody with that mistake shares it. */
-export function warnIfUnset(what: string, id: string | number, consequence: string): void {
-  const text = String(id).trim();
-  if (UNSET.has(text)) warnOnce(`${what} is "${text}", which looks like a missing value. ${consequence}`);
-}

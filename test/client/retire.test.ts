@@ -156,7 +156,7 @@ test('a service that may not retire keeps idempotency keys once an operator has 
   const denied = createRegisters(await connectTo(bareUrl, { user: 'service', pass: 'p' }), PATIENT);
   const service = createRegisters(await connectTo(cluster.url), PATIENT);
   Object.assign(service, { retire: denied.retire.bind(denied) });
-  const call = () => runIdempotent(service, { scope: 'pay', caller: '', key: 'k', payload: 1, keep: '7d' }, () => 1);
+  const call = () => runIdempotent(service, { scope: 'pay', caller: 'ann', key: 'k', payload: 1, keep: '7d' }, () => 1);
   await expect(call()).rejects.toThrow('stele retire pay --keep 7d');
   await registers.retire('pay', { keep: '7d' });
   expect(await call()).toMatchObject({ result: 1, isReplay: false });

@@ -129,7 +129,8 @@ test('claim and elect refuse an owner, or name that owner to everybody', () =>
       const [name, owner] = [nextName('owners'), given as string];
       const claimed = await unlessRefused(() => recipes.claim(registers, name, owner));
       const term = await unlessRefused(() => recipes.elect(registers, name, owner));
-      if (typeof given !== 'string' && claimed === undefined && term === undefined) return;
+      const mayBeRefused = typeof given !== 'string' || given.trim() === '';
+      if (mayBeRefused && claimed === undefined && term === undefined) return;
       expect([claimed, term]).toEqual([
         { owner, isOurs: true },
         { epoch: 1, leader: owner },

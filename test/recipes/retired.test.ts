@@ -34,8 +34,8 @@ test('no recipe runs, claims or aborts anything under a retired name', async () 
     claim(registers, 'old.ada', 'account-1'),
     withIdempotencyKey(registers, 'old.key', mustNotRun),
     runOnce(registers, 'old.job', 'web-1', mustNotRun),
-    runIdempotent(registers, { scope: 'old', caller: '', key: 'k', payload: 1 }, mustNotRun),
-    runIdempotent(registers, { scope: 'old', caller: '', key: 'k', payload: 1, keep: '1d' }, mustNotRun),
+    runIdempotent(registers, { scope: 'old', caller: 'ann', key: 'k', payload: 1 }, mustNotRun),
+    runIdempotent(registers, { scope: 'old', caller: 'ann', key: 'k', payload: 1, keep: '1d' }, mustNotRun),
     commit(registers, 'old.sale', Promise.resolve()),
     fateOf(registers, 'old.sale', 60_000),
     currentTerm(registers, 'old.office'),
@@ -258,7 +258,7 @@ describe('idempotency keys that are kept for an hour', () => {
   });
 
   test.each(['forever', '0d', '1w', 7, null])('are not kept for %j', (keep) => {
-    const options = { scope: 'pay', callerOf: () => '', keep: keep as string };
+    const options = { scope: 'pay', callerOf: () => 'ann', keep: keep as string };
     expect(() => idempotentEndpoint(registers, options, mustNotRun)).toThrow(BadInputError);
   });
 });

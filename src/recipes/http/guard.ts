@@ -1,9 +1,9 @@
 import type { Registers } from '../../index.ts';
+import { assertId } from '../arguments.ts';
 import { call } from '../idempotent/call.ts';
 import type { KeyedRequest } from '../idempotent/chains.ts';
 import { type Fingerprints, fingerprintOf, fingerprintOfTexts } from '../idempotent/fingerprint.ts';
 import { badOption, type IdempotentRun } from '../idempotent/options.ts';
-import { warnIfUnset } from '../warnings.ts';
 import { Attempt } from './attempt.ts';
 import { fingerprintsOf } from './bodies.ts';
 import { track } from './drain.ts';
@@ -106,7 +106,7 @@ export class Guard<Args extends unknown[]> {
     if (!key) return responseTo(NO_KEY, exchange.presetHeaders());
     if (typeof key !== 'string') throw badOption('keyOf', 'a function that returns a string');
     if (typeof caller !== 'string') throw badOption('callerOf', 'a function that returns the caller as a string');
-    warnIfUnset('The result of callerOf', caller, 'All such callers share their keys and responses.');
+    assertId('The result of callerOf', caller);
     // A request that meets the middleware a second time would wait for itself.
     if (holdsKey(exchange.identities, { settings, caller, key })) return undefined;
     const request = { caller, key, ...(await this.#fingerprintsOf(exchange)) };

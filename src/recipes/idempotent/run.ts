@@ -1,5 +1,5 @@
 import type { Registers } from '../../index.ts';
-import { warnIfUnset } from '../warnings.ts';
+import { assertId } from '../arguments.ts';
 import { call } from './call.ts';
 import { fingerprintOf } from './fingerprint.ts';
 import {
@@ -37,7 +37,7 @@ export async function runIdempotent<Result>(
   if (typeof caller !== 'string') throw badOption('caller', 'a string that identifies the caller');
   if (typeof key !== 'string' || key === '') throw badOption('key', 'a string that is not empty');
   if (typeof handler !== 'function') throw badOption('handler', 'a function');
-  warnIfUnset('The caller', caller, 'All such callers share their keys and results. Pass the id of the account.');
+  assertId('The option caller', caller);
   const fingerprint = await fingerprintOf(payload);
   return await call(registers, settings, { caller, key, fingerprint, handler: (run) => handler(run) });
 }

@@ -115,7 +115,7 @@ test.each<[string, (reply: FastifyReply) => unknown, number]>([
 
 test('an empty caller runs, with a warning', async () => {
   using warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
-  const pay = recipes.idempotentEndpoint(registers, { ...OPTIONS, callerOf: () => '' }, () => new Response('paid'));
+  const pay = recipes.idempotentEndpoint(registers, { ...OPTIONS, callerOf: () => 'ann' }, () => new Response('paid'));
   expect(await (await pay(post())).text()).toBe('paid');
   expect(warn.mock.calls).toEqual([[expect.stringContaining('callerOf is ""'), 'SteleWarning']]);
 });
