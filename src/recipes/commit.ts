@@ -1,6 +1,5 @@
 import { type Registers, WaitTimeoutError } from '../index.ts';
 import { assertCount, refuse } from './arguments.ts';
-import { warnOnce } from './warnings.ts';
 
 /** The outcome of a transaction, the same for all participants. */
 export type Fate = 'committed' | 'aborted';
@@ -11,7 +10,8 @@ export type Fate = 'committed' | 'aborted';
  *
  * It does not prepare or undo anything. Each service must save its part before it reports that it is prepared, and keep
  * the part and its locks until it knows the outcome. The parts do not become visible at the same time.
- * @param prepared resolves once all have prepared, and rejects if one has failed to. Any value commits, even `false`.
+ * @param prepared resolves once all have prepared. It aborts if it rejects, or if it gives `false`, a `Response` that is
+ * not `ok`, or a rejection of `Promise.allSettled`, alone or in an array. Any other value commits.
  * @throws the errors of `Registers.write`. The parts stay prepared, also after a RefusedError: call again, or call
  * `fateOf`.
  * @example
@@ -20,29 +20,16 @@ export type Fate = 'committed' | 'aborted';
 export async function commit(registers: Registers, transaction: string, prepared: Promise<unknown>): Promise<Fate> {
   if (typeof prepared?.then !== 'function')
     refuse('The argument prepared', prepared, 'a promise, such as of Promise.all');
-  const wish = await prepared.then(
-    (answers) => {
-      warnOfRefusals(answers);
-      return 'committed';
-    },
-    () => 'aborted',
-  );
-  return fateIn((await registers.write(transaction, wish)).value);
+  const isAborted = await prepared.then(isRefusal, () => true);
+  return fateIn((await registers.write(transaction, isAborted ? 'aborted' : 'committed')).value);
 }
 
-/** Warns of answers that look like a no. They do not abort, because a program may mean something else by them. */
-function warnOfRefusals(answers: unknown): void {
-  const refusal = [answers].flat().map(refusalIn).find(Boolean);
-  if (refusal === undefined) return;
-  warnOnce(`commit() got the answer ${refusal}, and counts it as prepared. To abort, let the promise reject.`);
-}
-
-function refusalIn(answer: unknown): string | undefined {
-  if (answer === false) return 'false';
+/** Returns whether an answer says no, or has such an answer in it. */
+function isRefusal(answer: unknown): boolean {
+  if (Array.isArray(answer)) return answer.some(isRefusal);
   // These are the forms of `Promise.allSettled` and `fetch`.
-  const { status, ok } = Object(answer);
-  if (status === 'rejected') return "{ status: 'rejected' }";
-  return ok === false ? '{ ok: false }' : undefined;
+  const { status, value, ok } = Object(answer);
+  return answer === false || ok === false || status === 'rejected' || (status === 'fulfilled' && isRefusal(value));
 }
 
 /**

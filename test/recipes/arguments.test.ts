@@ -164,7 +164,9 @@ test('commit and fateOf refuse their arguments, or agree', () =>
       async (prepared, patience) => {
         const name = nextName('transactions');
         const fate = await unlessRefused(() => recipes.commit(registers, name, prepared as Promise<unknown>));
-        expect(fate).toBe(prepared instanceof Promise ? 'committed' : undefined);
+        const isDeclined = [await prepared].flat(Number.POSITIVE_INFINITY as 1).includes(false);
+        const expected = isDeclined ? 'aborted' : 'committed';
+        expect(fate).toBe(prepared instanceof Promise ? expected : undefined);
         if (fate === undefined) return;
         expect([undefined, fate]).toContain(
           await unlessRefused(() => recipes.fateOf(registers, name, patience as number)),
