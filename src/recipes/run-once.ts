@@ -2,6 +2,7 @@ import { type CallOptions, type Decided, RefusedError, type Registers, SteleErro
 import { assertFunction, assertText } from './arguments.ts';
 import { bytesAs, classInOpId, classOfBytes, opIdWith } from './bytes.ts';
 import { clientOf, isOutageLasting, snapshotOf, untyped } from './doubles.ts';
+import { foreignValue } from './foreign-value.ts';
 import { afterEffect, reasonOf, repeated } from './outages.ts';
 import { sentenceOfLoss, whyNeverWritten, withPlainZeros } from './results.ts';
 import { retirementIn } from './retired.ts';
@@ -39,6 +40,7 @@ const OUTAGE_WAIT_MS = 30_000;
  * the error names `<job>.ended`, the job did run.
  * @throws RefusedError if the start is refused, or if NATS denies the end. Then its message says that the job ran.
  * @throws RetiredError if the job is retired. It never runs again.
+ * @throws ValueError if `<job>.ended` has a value that is not the end of a job.
  * @throws WaitTimeoutError if the job did not end in time.
  * @example
  * const { sent } = await runOnce(registers, 'reports.2026-12', hostname(), () => sendReports());
@@ -150,7 +152,12 @@ async function resultIn(registers: Registers, end: End, options: CallOptions): P
   const bytesClass = classInOpId(winner);
   const bytes = bytesClass && (end.bytes ?? (await registers.readBytes(`${name}.bytes`, options)));
   if (bytesClass !== undefined && bytes !== undefined) return bytesAs(bytesClass, bytes);
-  const ending = value as Ending;
-  if ('error' in ending) throw new Error(ending.error);
-  return ending.result;
+  if (!isEnding(value)) throw foreignValue(end.decided, 'the end of a job, such as {"error":"given up"}');
+  if ('error' in value) throw new Error(value.error);
+  return value.result;
+}
+
+function isEnding(value: unknown): value is Ending {
+  if (typeof value !== 'object' || value === null || Symbol.iterator in value) return false;
+  return 'error' in value || 'result' in value || Object.keys(value).length === 0;
 }

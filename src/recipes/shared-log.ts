@@ -2,6 +2,7 @@ import { BadInputError, type CallOptions, type Registers, RetiredError } from '.
 import { assertCount, assertOptions, assertText, refuse } from './arguments.ts';
 import { classOfBytes } from './bytes.ts';
 import { snapshotOf } from './doubles.ts';
+import { foreignValue } from './foreign-value.ts';
 import { Appender } from './log-appender.ts';
 import { Cells } from './log-cells.ts';
 
@@ -65,6 +66,7 @@ export class SharedLog<Entry> {
    * Reads from a position to the end that the log has when the loop begins. A position always has the same entry.
    * @param from 0 stands for the first position that is not trimmed.
    * @throws RetiredError from the loop, if it would miss an entry because that is trimmed.
+   * @throws ValueError from the loop, at a position that no log has written. Read on from the next one.
    */
   read(from = 0, options: CallOptions = {}): AsyncGenerator<LogEntry<Entry>, void> {
     assertCount('The position to read from', from);
@@ -87,7 +89,12 @@ export class SharedLog<Entry> {
       const end = await this.#cells.closeHoles(options);
       const first = from === 0 ? await this.#cells.first(options) : from;
       for await (const { position, content } of this.#cells.settled(first, end, options)) {
-        if (content === undefined) throw new RetiredError(this.#cells.nameOf(position));
+        const name = this.#cells.nameOf(position);
+        if (content === undefined) throw new RetiredError(name);
+        if (!Array.isArray(content)) {
+          const bytes = (await this.#registers.readBytes(name, options)) ?? new Uint8Array();
+          throw foreignValue({ name, bytes }, 'a list of entries of a log');
+        }
         for (const entry of content as Entry[]) yield { position, entry };
       }
       options.signal?.throwIfAborted();
