@@ -2,9 +2,9 @@ import { LRUCache } from 'lru-cache';
 import { type Decided, type Registers, ValueError, type WriteOutcome } from '../index.ts';
 import { assertFunction } from './arguments.ts';
 import { bytesAs, classInOpId, classOfBytes, opIdWith } from './bytes.ts';
-import { snapshotOf, untyped } from './doubles.ts';
+import { untyped } from './doubles.ts';
 import { afterEffect, repeated } from './outages.ts';
-import { sentenceOfLoss, whyNeverWritten, withPlainZeros } from './results.ts';
+import { sentenceOfLoss, snapshotOfResult, whyNeverWritten } from './results.ts';
 
 /** The tries to write a result. They are few, because calling again is safe. */
 const TRIES_MAX = 3;
@@ -60,7 +60,7 @@ async function keep(registers: Registers, key: string, result: unknown): Promise
   const persist = (write: () => Promise<WriteOutcome>) => repeated(write, (tries) => tries < TRIES_MAX);
   try {
     const bytesClass = classOfBytes(result);
-    const value = await snapshotOf(registers, key, withPlainZeros(result));
+    const value = await snapshotOfResult(registers, key, result);
     if (bytesClass === undefined) return await persist(() => registers.write(key, value));
     return await persist(() => registers.write(key, value, { opId: opIdWith(bytesClass) }));
   } catch (error) {

@@ -1,29 +1,40 @@
-import { BadInputError, RefusedError } from '../index.ts';
+import { BadInputError, RefusedError, type Registers } from '../index.ts';
+import { clientOf, snapshotOf } from './doubles.ts';
 
-/** Returns the result with 0 in place of each -0, which JSON cannot hold. */
-export function withPlainZeros(result: unknown): unknown {
+/**
+ * Takes a result as it is now, in a form to pass to `write`. Its work has run, so what `write` refuses gets a second try
+ * in the form of `JSON.stringify`, as far as that loses no data.
+ * @throws BadInputError if `write` would refuse that form too.
+ */
+export async function snapshotOfResult(registers: Registers, name: string, result: unknown): Promise<unknown> {
+  const relaxed = () => snapshotOf(registers, name, relaxedOf(result));
+  // A double cannot say whether it would refuse a value.
+  return await (clientOf(registers) === undefined ? relaxed() : snapshotOf(registers, name, result).catch(relaxed));
+}
+
+/** Returns the result with 0 for -0, with null for `undefined` in an array, and without symbol keys. */
+function relaxedOf(result: unknown): unknown {
   try {
-    return replaceZeros(result, new Set());
+    return relax('', result, new Set());
   } catch {
     return result; // A getter throws, or it is nested too deeply. The write refuses it, and says why.
   }
 }
 
-/** Copies only the objects that contain a -0. */
-function replaceZeros(result: unknown, above: Set<unknown>): unknown {
-  if (typeof result !== 'object' || result === null) return result === 0 ? 0 : result;
-  if (above.has(result) || ArrayBuffer.isView(result)) return result;
-  above.add(result);
-  const changed = Object.entries(result).flatMap(([key, member]) => {
-    const plain = replaceZeros(member, above);
-    return Object.is(plain, member) ? [] : [[key, plain] as const];
-  });
-  above.delete(result);
-  if (changed.length === 0) return result;
-  const members = { ...result, ...Object.fromEntries(changed) };
-  return Array.isArray(result)
-    ? Object.assign([], members)
-    : Object.setPrototypeOf(members, Object.getPrototypeOf(result));
+/** Copies only the arrays and ordinary objects that change. */
+function relax(key: string, value: unknown, above: Set<unknown>): unknown {
+  const given = typeof Object(value).toJSON === 'function' ? Object(value).toJSON(key) : value;
+  const isArray = Array.isArray(given);
+  if (!isArray && Object.prototype.toString.call(given) !== '[object Object]') return given === 0 ? 0 : value;
+  if (above.has(given)) return value;
+  above.add(given);
+  const members = Object.entries(isArray ? { ...given, ...Array.from(given, (item) => item ?? null) } : given);
+  const relaxed = members.map(([name, member]) => [name, relax(name, member, above)] as const);
+  above.delete(given);
+  const isSame = relaxed.every(([name, member]) => Object.is(member, given[name]));
+  if (isSame && Object.getOwnPropertySymbols(given).length === 0) return value;
+  const copy = Object.fromEntries(relaxed);
+  return isArray ? Object.assign([], copy) : Object.setPrototypeOf(copy, Object.getPrototypeOf(given));
 }
 
 /** Describes a result that was lost. */

@@ -4,7 +4,7 @@ import { bytesAs, classInOpId, classOfBytes, opIdWith } from './bytes.ts';
 import { clientOf, isOutageLasting, snapshotOf, untyped } from './doubles.ts';
 import { foreignValue } from './foreign-value.ts';
 import { afterEffect, reasonOf, repeated } from './outages.ts';
-import { sentenceOfLoss, whyNeverWritten, withPlainZeros } from './results.ts';
+import { sentenceOfLoss, snapshotOfResult, whyNeverWritten } from './results.ts';
 import { retirementIn } from './retired.ts';
 
 /** The value of `<job>.ended`. `result` is missing if the job has none. */
@@ -101,7 +101,7 @@ async function writeEnd(
     return { decided: await persist(() => to.write(name, value, options())), bytes: kept?.bytes };
   };
   try {
-    return await write(registers, await snapshotOf(registers, name, ending));
+    return await write(registers, await snapshotOfResult(registers, name, ending));
   } catch (error) {
     if (!isFinal(error)) throw error;
     // The others must not wait for a result that will never be written.
@@ -136,7 +136,7 @@ function isFinal(error: unknown): boolean {
 }
 
 function endingOf(result: unknown): Ending {
-  return result === undefined ? {} : { result: withPlainZeros(result) };
+  return result === undefined ? {} : { result };
 }
 
 const lossOf = (why: string) => ({ error: `The job ran, and is not run again. ${sentenceOfLoss(why)}` });

@@ -1,8 +1,7 @@
 import { type Decided, type Registers, UnknownOutcomeError, WaitTimeoutError } from '../../index.ts';
 import { type BytesClass, bytesAs, classOfBytes } from '../bytes.ts';
-import { snapshotOf } from '../doubles.ts';
 import { repeated } from '../outages.ts';
-import { whyNeverWritten, withPlainZeros } from '../results.ts';
+import { snapshotOfResult, whyNeverWritten } from '../results.ts';
 import { type Fingerprints, isBytes } from './fingerprint.ts';
 
 /*
@@ -118,7 +117,7 @@ export class Steps implements Chain {
       return stepIn(decided, number, opIds.has(decided.winner));
     };
     try {
-      return await write(noteOfBytes(result) ?? (await snapshotOf(this.registers, name, withPlainZeros({ result }))));
+      return await write(noteOfBytes(result) ?? (await snapshotOfResult(this.registers, name, { result })));
     } catch (error) {
       const reason = whyNeverWritten(error);
       if (reason === undefined) throw error;
