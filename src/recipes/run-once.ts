@@ -3,6 +3,7 @@ import { assertFunction, assertText } from './arguments.ts';
 import { bytesAs, classInOpId, classOfBytes, opIdWith } from './bytes.ts';
 import { clientOf, isOutageLasting, snapshotOf, untyped } from './doubles.ts';
 import { foreignValue } from './foreign-value.ts';
+import { start } from './job-start.ts';
 import { afterEffect, reasonOf, repeated } from './outages.ts';
 import { sentenceOfLoss, snapshotOfResult, whyNeverWritten } from './results.ts';
 import { retirementIn } from './retired.ts';
@@ -36,8 +37,8 @@ const OUTAGE_WAIT_MS = 30_000;
  * @param work Its result is JSON or bytes. Every call gets the stored form, in which a `Date` is text.
  * @param options `timeoutMs` applies to each step: the start, the wait for the end, and each try to write the end.
  * `signal` ends the first two, and the worker's wait after the present try. It stops neither the job nor the tries.
- * @throws UnknownOutcomeError if the start of the job is unknown: this call did not run it, and maybe no other will. If
- * the error names `<job>.ended`, the job did run.
+ * @throws UnknownOutcomeError if the start of the job is unknown: this call did not run it. Call again in this process,
+ * because maybe no other can. If the error names `<job>.ended`, the job did run.
  * @throws RefusedError if the start is refused, or if NATS denies the end. Then its message says that the job ran.
  * @throws RetiredError if the job is retired. It never runs again.
  * @throws ValueError if `<job>.ended` has a value that is not the end of a job.
@@ -56,8 +57,7 @@ export async function runOnce<Result>(
   assertFunction('The work', work);
   const ended = `${job}.ended`;
   const { timeoutMs, signal } = options;
-  const { outcome } = await registers.write(`${job}.started`, worker, options);
-  if (outcome === 'lost') {
+  if (!(await start(registers, job, worker, options))) {
     const decided = await registers.waitFor(ended, { timeoutMs, signal });
     return (await resultIn(registers, { decided }, { timeoutMs })) as Result;
   }
