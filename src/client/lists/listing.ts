@@ -19,33 +19,39 @@ export interface Listable {
  */
 export function listingOf(source: Listable, { signal, timeoutMs, values, limit, after }: ListOptions): Listing<Item> {
   const loop = new Loop(signal);
-  /** The last name that the loop has passed. */
+  /** The last name that the loop has got. */
   let last = after ?? undefined;
   assertRange(limit, last);
   let isAtEnd = false;
+  let left = limit;
 
-  /** Yields up to `count` further registers, without those that were retired meanwhile. Returns their number. */
-  async function* next(count: number | undefined): AsyncGenerator<Item, number> {
+  /** Yields further registers, without those that were retired meanwhile. Returns whether there were such. */
+  async function* next(): AsyncGenerator<Item, boolean> {
+    const count = left;
     const names = source.names({ signal: loop.signal, timeoutMs, limit: count, after: last });
-    let [listed, retired] = [0, 0];
+    let [listed, hasLost] = [0, false];
     for await (const one of values ? source.read(names, new Loop(loop.signal), timeoutMs) : names) {
       loop.signal.throwIfAborted();
       const item: Item = typeof one === 'string' ? { outcome: 'listed', name: one, value: undefined } : one;
-      last = item.name;
       listed += 1;
-      if (item.outcome === 'failed' && RetiredError.is(item.error)) retired += 1;
-      else yield item;
+      if (item.outcome === 'failed' && RetiredError.is(item.error)) {
+        hasLost = true;
+        continue;
+      }
+      last = item.name;
+      if (left !== undefined) left -= 1;
+      yield item;
     }
     loop.signal.throwIfAborted();
-    isAtEnd = listed !== count;
-    return retired;
+    isAtEnd = listed !== count && !hasLost;
+    return hasLost;
   }
 
   async function* items(): AsyncGenerator<Item, void> {
     loop.begin();
     try {
-      // A page that has lost registers is filled up, because a short one looks like the last.
-      for (let lost = yield* next(limit); lost > 0 && !isAtEnd; ) lost = yield* next(lost);
+      // Other registers may have replaced the retired ones, and a short page would look like the last.
+      while (yield* next());
     } finally {
       loop.end();
     }

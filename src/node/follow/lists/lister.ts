@@ -21,6 +21,8 @@ import type { ListBarrier } from './list-barrier.ts';
 const PAGE_MS = 250;
 /** The most pages in progress. */
 const PAGES_MAX = 16;
+/** The most times that a page is taken while rules of retirement arrive. */
+const TAKES_MAX = 3;
 /** An upper bound for the bytes around a name, and around a value with its ballot and operation. */
 const NAME_AROUND_BYTES = 16;
 const VALUE_AROUND_BYTES = 256;
@@ -53,6 +55,8 @@ interface Page {
 export class Lister {
   readonly #parts: ListerParts;
   #pages = 0;
+  /** The number of reads that have met a rule which the store did not have when they began. */
+  #retiredReads = 0;
 
   constructor(parts: ListerParts) {
     this.#parts = parts;
@@ -66,7 +70,7 @@ export class Lister {
     if (this.#pages >= PAGES_MAX) return BUSY;
     this.#pages += 1;
     try {
-      const page = await this.#page(request, after);
+      const page = await this.#steadyPage(request, after);
       if ('outcome' in page) return page;
       const { registers, next } = page;
       return { outcome: 'listed', registers, after: next === undefined ? undefined : cursorOf(next) };
@@ -76,6 +80,23 @@ export class Lister {
     } finally {
       this.#pages -= 1;
     }
+  }
+
+  /**
+   * Takes the last page of a list again if a rule has arrived meanwhile. It would lack both the registers that the rule
+   * retires and those that were written to replace them. Each take is a valid page, so if rules keep arriving, the
+   * fullest one is returned.
+   */
+  async #steadyPage(request: ListRequest, after: string): Promise<Page | Refused> {
+    const rulesMet = () => this.#parts.store.retired.entries + this.#retiredReads;
+    let fullest: Page = { registers: [], next: undefined };
+    for (let takes = 0; takes < TAKES_MAX; takes += 1) {
+      const before = rulesMet();
+      const page = await this.#page(request, after);
+      if ('outcome' in page || page.next !== undefined || rulesMet() === before) return page;
+      if (page.registers.length >= fullest.registers.length) fullest = page;
+    }
+    return fullest;
   }
 
   async #page(request: ListRequest, after: string): Promise<Page | Refused> {
@@ -144,6 +165,7 @@ export class Lister {
     const decided: Listed[] = [];
     for (const { name } of names) {
       const result = results.get(name);
+      if (isRetired(result)) this.#retiredReads += 1;
       if (!results.has(name)) decided.push({ name, decision: undefined });
       else if (result?.outcome === 'decided')
         decided.push({ name, decision: withValues ? result.decision : undefined });
