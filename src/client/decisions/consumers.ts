@@ -35,7 +35,7 @@ export interface Consumer {
   hasWaitingPull(): Promise<boolean>;
   /** Makes JetStream forget the pulls that nobody listens to. Never rejects. */
   dropCancelledPulls(): Promise<void>;
-  /** Deletes whatever JetStream keeps for this reader alone. Never rejects, and may be called again. */
+  /** Deletes what JetStream keeps for this reader alone, or saves what the next one needs. Never rejects, and may be called again. */
   close(): Promise<void>;
 }
 

@@ -2,6 +2,7 @@ import { BadInputError } from '../../common/contract/errors.ts';
 import { respond } from '../../common/nats-libraries/sending.ts';
 import type { Message } from '../connection.ts';
 import { warn } from '../warning.ts';
+import { bookmarkIn, withBookmark } from './bookmark.ts';
 import { startAfter, withinStream } from './consumer-start.ts';
 import { ACK_WAIT_MS, type Acknowledgement, type Consumer, type Position, placeOf } from './consumers.ts';
 import { DeletedPending } from './deleted-pending.ts';
@@ -43,6 +44,8 @@ export class DurableConsumer implements Consumer {
   readonly #chosenMax: number | undefined;
   /** The `max_ack_pending` that the consumer was last seen with. It gets the same if it is created again. */
   #knownMax: number | undefined;
+  #hasReceived = false;
+  #closed: Promise<void> | undefined;
 
   constructor(stream: JetStream, name: string, subject: string, from: Position, unacknowledgedMax?: number) {
     this.#chosenMax = unacknowledgedMax;
@@ -66,6 +69,7 @@ export class DurableConsumer implements Consumer {
     const info = (await this.#find()) ?? (await this.#create());
     this.#assertOurs(info.config);
     await this.#adoptMax(info.config);
+    if (this.#hasReceived) await this.#saveBookmark(info);
     const { stream_seq: floor } = info.ack_floor;
     // JetStream reports 0 until the first message was processed, wherever the consumer began.
     this.#position = this.#isOpen ? Math.max(this.#position ?? 0, floor) : floor;
@@ -80,6 +84,7 @@ export class DurableConsumer implements Consumer {
 
   takes(message: Message): boolean {
     this.reuse.note(placeOf(message));
+    this.#hasReceived = true;
     return true;
   }
 
@@ -110,8 +115,17 @@ export class DurableConsumer implements Consumer {
     await this.#stream.find(this.#name, ENDING_TIMEOUT_MS).catch(() => undefined);
   }
 
-  async close(): Promise<void> {
+  close(): Promise<void> {
     // The next loop with this name continues with the consumer.
+    const save = async () => this.#saveBookmark(await this.#stream.find(this.#name, ENDING_TIMEOUT_MS));
+    this.#closed ??= this.#hasReceived ? save().catch(() => undefined) : Promise.resolve();
+    return this.#closed;
+  }
+
+  async #saveBookmark(info: ConsumerInfo | undefined): Promise<void> {
+    const { last } = this.reuse;
+    const config = info && last && withBookmark(info.config, last);
+    if (config !== undefined) await this.#stream.updateIfQuick(config);
   }
 
   /** Sets the chosen limit, but only once, so that loops with different limits do not take turns. */
@@ -126,6 +140,12 @@ export class DurableConsumer implements Consumer {
   /** Finds the consumer. If the stream has reused sequences, the consumer would skip those messages, so it is deleted. */
   async #find(): Promise<ConsumerInfo | undefined> {
     const known = await this.#stream.find(this.#name);
+    const bookmark = known && bookmarkIn(known.config);
+    // A consumer that reads another pattern is refused, and must stay.
+    if (bookmark !== undefined && !this.#isOpen && known?.config.filter_subject === this.#subject) {
+      this.reuse.note(bookmark);
+      this.#createdMs = Date.parse(known.created);
+    }
     if (!(await this.reuse.provesLoss())) return known;
     // Another user of the name may have deleted it and created a new one.
     const isStale = known !== undefined && Date.parse(known.created) <= this.#createdMs + CREATED_SLACK_MS;

@@ -22,6 +22,7 @@ export const NANOSECONDS_PER_MS = 1_000_000;
 /** The settings of a consumer that the client uses, as in the API of JetStream. */
 export interface ConsumerConfig {
   readonly durable_name?: string;
+  readonly description?: string;
   readonly filter_subject?: string;
   readonly ack_policy: 'explicit' | 'none';
   readonly ack_wait?: number;
@@ -100,6 +101,13 @@ export class JetStream {
     const { durable_name: durable } = config;
     const subject = durable === undefined ? `CREATE.${this.#stream}` : `DURABLE.CREATE.${this.#stream}.${durable}`;
     return this.#checked(await this.#ask(`CONSUMER.${subject}`, { stream_name: this.#stream, config }));
+  }
+
+  /** Changes the settings of a durable consumer, if that is quick. nats-server 2.9 creates one that is missing. */
+  async updateIfQuick(config: ConsumerConfig): Promise<void> {
+    const subject = `CONSUMER.DURABLE.CREATE.${this.#stream}.${config.durable_name}`;
+    const request = { stream_name: this.#stream, config, action: 'update' };
+    await this.#ask(subject, request, ENDING_TIMEOUT_MS).catch(() => undefined);
   }
 
   async remove(consumer: string): Promise<void> {

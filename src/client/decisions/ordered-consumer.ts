@@ -38,9 +38,8 @@ export class OrderedConsumer implements Consumer {
       this.reuse.forget();
       this.#position = 0;
     }
-    const position = this.reuse.hasReceived
-      ? this.#position
-      : await withinStream(this.#stream, this.#subject, this.#position);
+    const position =
+      this.reuse.last === undefined ? await withinStream(this.#stream, this.#subject, this.#position) : this.#position;
     const info = await this.#stream.create(ephemeralAfter(position, this.#subject));
     this.#name = info.name;
     // The loop may have ended while JetStream created the consumer.

@@ -26,9 +26,9 @@ export class SequenceReuse {
     this.#stream = stream;
   }
 
-  /** Whether the reader has received a message since the last loss. */
-  get hasReceived(): boolean {
-    return this.#last !== undefined;
+  /** The last message that the reader has received since the last loss. */
+  get last(): Stored | undefined {
+    return this.#last;
   }
 
   /** Records a message that the reader has received. */

@@ -89,10 +89,15 @@ export class MemoryConsumer {
     };
   }
 
-  /** Changes the limit of unacknowledged messages. Returns false, and changes nothing, if other settings differ. */
-  update({ max_ack_pending = UNACKNOWLEDGED_MAX, ...others }: ConsumerConfig): boolean {
-    if (!isDeepStrictEqual({ ...this.#config, max_ack_pending }, { ...others, max_ack_pending })) return false;
-    this.#config = { ...this.#config, max_ack_pending };
+  /**
+   * Changes the limit of unacknowledged messages and the description. Returns false, and changes nothing, if other
+   * settings differ.
+   */
+  update(given: ConsumerConfig): boolean {
+    const config = { max_ack_pending: UNACKNOWLEDGED_MAX, ...given };
+    const fixedIn = (all: ConsumerConfig) => ({ ...all, max_ack_pending: 0, description: '' });
+    if (!isDeepStrictEqual(fixedIn(this.#config), fixedIn(config))) return false;
+    this.#config = config;
     this.#servePulls();
     return true;
   }
