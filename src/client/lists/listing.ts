@@ -23,11 +23,11 @@ export function listingOf(source: Listable, { signal, timeoutMs, values, limit, 
   let last = after ?? undefined;
   assertRange(limit, last);
   let isAtEnd = false;
-  let left = limit;
+  let left = limit ?? Number.POSITIVE_INFINITY;
 
   /** Yields further registers, without those that were retired meanwhile. Returns whether there were such. */
   async function* next(): AsyncGenerator<Item, boolean> {
-    const count = left;
+    const count = limit && left;
     const names = source.names({ signal: loop.signal, timeoutMs, limit: count, after: last });
     let [listed, hasLost] = [0, false];
     for await (const one of values ? source.read(names, new Loop(loop.signal), timeoutMs) : names) {
@@ -39,7 +39,7 @@ export function listingOf(source: Listable, { signal, timeoutMs, values, limit, 
         continue;
       }
       last = item.name;
-      if (left !== undefined) left -= 1;
+      left -= 1;
       yield item;
     }
     loop.signal.throwIfAborted();
