@@ -53,7 +53,15 @@ ends, and the jobs under way are still acknowledged.
 const MAIN = ['RegisterClient', 'Registers', 'ClientMethods', 'PingMethods', 'SteleNode'];
 
 /** Types whose parts are not listed, because nobody writes them by hand. */
-const OPAQUE = ['Connection', 'GivenConnection', 'Settings', 'StandardSchema'];
+const OPAQUE = [
+  'Connection',
+  'GivenConnection',
+  'HonoContext',
+  'NodeRequest',
+  'NodeResponse',
+  'Settings',
+  'StandardSchema',
+];
 
 /** Beside functions, classes and the main types: those that callers fill in, and results with methods. */
 const SHOWN_WHOLE = /^(Codec|Decisions|KeptDecision|Listing|TestRegisters|\w+(Options|Settings))$/;

@@ -1,4 +1,5 @@
 export type {
+  AwaitableLoop,
   CallOptions,
   ClientMethods,
   Codec,
@@ -7,6 +8,7 @@ export type {
   Decisions,
   DecisionsOptions,
   FailedOutcome,
+  InputOf,
   KeptDecision,
   ListedOutcome,
   Listing,
@@ -14,6 +16,7 @@ export type {
   Many,
   MirrorOptions,
   NakOptions,
+  OutputOf,
   PingMethods,
   PingOutcome,
   ReadOutcome,

@@ -29,6 +29,7 @@ import {
   type WriteOptions,
 } from './options.ts';
 import type {
+  AwaitableLoop,
   Decided,
   FailedOutcome,
   ListedOutcome,
@@ -149,7 +150,7 @@ export class Client implements RegisterClient {
     return answer.outcome === 'empty' ? undefined : bytesTold(name, answer);
   }
 
-  writeMany(entries: Many<WriteEntry>, options: CallOptions = {}): AsyncIterable<WriteOutcome | FailedOutcome> {
+  writeMany(entries: Many<WriteEntry>, options: CallOptions = {}): AwaitableLoop<WriteOutcome | FailedOutcome> {
     assertMany('entries', entries);
     assertOptions(options);
     const loop = new Loop(options?.signal);
@@ -182,6 +183,11 @@ export class Client implements RegisterClient {
     return eachOf(names, (name) => name, read, { loop, readsOver: this.#shared.connection });
   }
 
+  list(
+    pattern: string | undefined,
+    options: ListOptions & { readonly values: true },
+  ): Listing<Exclude<ReadOutcome, { outcome: 'empty' }> | FailedOutcome>;
+  list(pattern?: string, options?: ListOptions): Listing<ListedOutcome | ReadOutcome | FailedOutcome>;
   list(pattern?: string, options?: ListOptions): Listing<ListedOutcome | ReadOutcome | FailedOutcome> {
     const listed = this.#checked(pattern);
     assertOptions(options);

@@ -17,7 +17,7 @@ export type { Connection } from './connection.ts';
 export type * from './options.ts';
 export type * from './outcomes.ts';
 export type { ClientMethods, Many, PingMethods, RegisterClient, Registers } from './registers.ts';
-export type { StandardSchema } from './schemas.ts';
+export type { InputOf, OutputOf, StandardSchema } from './schemas.ts';
 export type * from './subscriptions.ts';
 
 const TIMEOUT_MS = 5_000;

@@ -1,5 +1,6 @@
 import { BadInputError } from '../common/contract/errors.ts';
 import { onAbort } from './abort.ts';
+import type { AwaitableLoop } from './outcomes.ts';
 import type { Subscription } from './subscriptions.ts';
 
 /* The parts that give all loops the same behavior. The section "Loops" of `docs/API.md` states it. */
@@ -45,23 +46,23 @@ export class Loop {
 }
 
 /** Lets `await` run a loop to its end. The result is an array of the items, which `for await` accepts too. */
-export function awaitable<Item>(items: AsyncIterable<Item>): AsyncIterable<Item> {
-  let collected: Promise<Item[]> | undefined;
-  const then: Promise<Item[]>['then'] = (onDone, onError) => {
+export function awaitable<Item>(items: AsyncIterable<Item>): AwaitableLoop<Item> {
+  let collected: Promise<Item[] & AsyncIterable<Item>> | undefined;
+  const then: AwaitableLoop<Item>['then'] = (onDone, onError) => {
     collected ??= collect(items);
     return collected.then(onDone, onError);
   };
   return Object.assign(items, { then });
 }
 
-async function collect<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
+async function collect<Item>(items: AsyncIterable<Item>): Promise<Item[] & AsyncIterable<Item>> {
   const all: Item[] = [];
   for await (const item of items) all.push(item);
   return Object.defineProperty(all, Symbol.asyncIterator, {
     async *value() {
       yield* all.values();
     },
-  });
+  }) as Item[] & AsyncIterable<Item>;
 }
 
 /**

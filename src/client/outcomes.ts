@@ -53,6 +53,9 @@ export interface Listing<Item> extends AsyncIterable<Item> {
   hasMore(): Promise<boolean>;
 }
 
+/** The items of one loop. `await` runs it instead, and returns them as an array. */
+export interface AwaitableLoop<Item> extends AsyncIterable<Item>, PromiseLike<Item[] & AsyncIterable<Item>> {}
+
 /** A failed operation of `writeMany` or `readMany`. */
 export interface FailedOutcome {
   readonly outcome: 'failed';

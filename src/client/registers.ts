@@ -9,6 +9,7 @@ import type {
   WriteOptions,
 } from './options.ts';
 import type {
+  AwaitableLoop,
   Decided,
   FailedOutcome,
   ListedOutcome,
@@ -28,7 +29,7 @@ export type Many<Item> = Iterable<Item> | AsyncIterable<Item>;
 
 /**
  * Write-once registers over NATS. Disposing of them ends all watches, readers of the stream and waits, and leaves the
- * connection open.
+ * connection open. This is the part of a `RegisterClient` that most recipes need, and that a test double provides.
  */
 export interface Registers<Input = unknown, Value = unknown> extends AsyncDisposable {
   /**
@@ -77,7 +78,7 @@ export interface Registers<Input = unknown, Value = unknown> extends AsyncDispos
 
   /**
    * Writes many registers, up to 2,000 at a time, and yields their outcomes in order. If one fails, its outcome is
-   * `failed`, and the others continue. The writes begin with the loop; `await` runs it and returns all outcomes.
+   * `failed`, and the others continue. The writes begin with the loop.
    * @param options `timeoutMs` applies to each write. `signal` ends the loop, which throws its reason.
    * @example
    * for await (const { outcome } of registers.writeMany([{ name: 'orders.1', value: 1 }])) console.log(outcome);
@@ -160,8 +161,20 @@ export interface Registers<Input = unknown, Value = unknown> extends AsyncDispos
 /** The methods that a `RegisterClient` has beyond those of `Registers`. */
 export interface ClientMethods<Input = unknown, Value = unknown> {
   /**
+   * Lists the decided registers that match a pattern, and reads them. If a read fails, its outcome is `failed`.
+   * @example
+   * for await (const item of registers.list('orders.>', { values: true })) {
+   *   if (item.outcome === 'failed') throw item.error;
+   *   console.log(item.name, item.value);
+   * }
+   */
+  list(
+    pattern: string | undefined,
+    options: ListOptions & { readonly values: true },
+  ): Listing<(Decided<Value> & { readonly outcome: 'decided' }) | FailedOutcome>;
+  /**
    * Lists the decided registers that match a pattern, in the byte order of their names and each once. Misses none that
-   * was decided before the loop began. With `values`, the items are those of `readMany`.
+   * was decided before the loop began.
    * @param pattern as in `watch`.
    * @param options `limit` and `after` select a part of the list, which is short only at the end of the list.
    * `timeoutMs` is for each request.
@@ -169,7 +182,6 @@ export interface ClientMethods<Input = unknown, Value = unknown> {
    * @example
    * for await (const { name } of registers.list('orders.>')) console.log(name);
    * for await (const { name } of registers.list('orders.>', { after: 'orders.17', limit: 100 })) console.log(name);
-   * for await (const { name, value } of registers.list('orders.>', { values: true })) console.log(name, value);
    */
   list(pattern?: string, options?: ListOptions): Listing<ListedOutcome | ReadOutcome<Value> | FailedOutcome>;
 
@@ -233,6 +245,12 @@ export interface RegisterClient<Input = unknown, Value = unknown>
   extends Registers<Input, Value>,
     ClientMethods<Input, Value>,
     PingMethods {
+  /** As in `Registers`. `await` runs the loop, and returns all outcomes. */
+  writeMany(
+    entries: Many<WriteEntry<Input>>,
+    options?: CallOptions,
+  ): AwaitableLoop<WriteOutcome<Value> | FailedOutcome>;
+
   /** As in `Registers`. */
   mirror(pattern?: string, options?: MirrorOptions): Promise<RegisterClient<Input, Value>>;
 

@@ -16,7 +16,9 @@ type Validated<Output> =
   | { readonly issues: readonly ValueIssue[] };
 
 type TypesOf<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>;
+/** The values that a schema takes. */
 export type InputOf<Schema extends StandardSchema> = TypesOf<Schema>['input'];
+/** The values that a schema returns. */
 export type OutputOf<Schema extends StandardSchema> = TypesOf<Schema>['output'];
 
 /**

@@ -83,7 +83,11 @@ function problems(directory: string, files: readonly string[], options: ts.Compi
   const mine = program
     .getSourceFiles()
     .filter(({ fileName }) => paths.includes(fileName) || fileName.includes('/node_modules/stele/dist/'));
-  return [...program.getOptionsDiagnostics(), ...mine.flatMap((file) => program.getSemanticDiagnostics(file))].map(
+  const problemsIn = (file: ts.SourceFile) => [
+    ...program.getSemanticDiagnostics(file),
+    ...(options.declaration ? program.getDeclarationDiagnostics(file) : []),
+  ];
+  return [...program.getOptionsDiagnostics(), ...mine.flatMap(problemsIn)].map(
     ({ file, messageText }) => `${file?.fileName}: ${ts.flattenDiagnosticMessageText(messageText, ' ')}`,
   );
 }

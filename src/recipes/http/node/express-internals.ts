@@ -7,6 +7,7 @@ import type { NodeRequest } from './request.ts';
  * for other requests.
  */
 
+/** The `next` of a middleware of Express. */
 export type Next = (error?: unknown) => void;
 
 interface Layer {

@@ -78,7 +78,8 @@ export const SERVICE_SEEDED_BUGS: readonly ServiceSeededBug[] = [
     scene: 'answerLost',
     property: 'a list misses nothing that was decided before',
     library: ({ list }) => ({
-      list: (pattern) => Object.assign(untilFailure(list(pattern)), { hasMore: async () => false }),
+      list: ((pattern?: string) =>
+        Object.assign(untilFailure(list(pattern)), { hasMore: async () => false })) as typeof list,
     }),
   },
   {
