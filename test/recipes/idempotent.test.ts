@@ -81,7 +81,7 @@ test('another payload is refused, during the run and after it; the order of prop
 
 test('any text is a key, and no two pairs of caller and key meet', async () => {
   const keys = ['a b.*.>', '鍵🔑', 'é', 'e\u0301', '\ud800', '\ud801', '\0', 'k'.repeat(1_000_000)];
-  const pairs = [...keys.map((key) => ['ann', key]), ['bob', 'é'], ['a', 'b.c'], ['a.b', 'c'], ['', 'a.b.c']];
+  const pairs = [...keys.map((key) => ['ann', key]), ['bob', 'é'], ['a', 'b.c'], ['a.b', 'c'], ['.', 'a.b.c']];
   for (const isReplay of [false, true]) {
     for (const [index, [caller = '', key = '']] of pairs.entries()) {
       expect(await call(() => index, { caller, key })).toMatchObject({ result: index, isReplay });

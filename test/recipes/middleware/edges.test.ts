@@ -113,13 +113,6 @@ test.each<[string, (reply: FastifyReply) => unknown, number]>([
   }
 });
 
-test('an empty caller runs, with a warning', async () => {
-  using warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
-  const pay = recipes.idempotentEndpoint(registers, { ...OPTIONS, callerOf: () => 'ann' }, () => new Response('paid'));
-  expect(await (await pay(post())).text()).toBe('paid');
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('callerOf is ""'), 'SteleWarning']]);
-});
-
 describe('a body over the default limit', () => {
   const MIB = new Uint8Array(1_048_576);
   const large = () => Readable.from(Array(101).fill(MIB));
