@@ -2,13 +2,13 @@ import { LRUCache } from 'lru-cache';
 import { type Decided, type Registers, ValueError, type WriteOutcome } from '../index.ts';
 import { assertFunction } from './arguments.ts';
 import { bytesAs, classInOpId, classOfBytes, opIdWith } from './bytes.ts';
-import { snapshotOf, untyped } from './doubles.ts';
+import { untyped } from './doubles.ts';
 import type { HeldLease } from './idempotent/held-lease.ts';
 import { LEASE } from './idempotent/options.ts';
 import { type Turn, takeTurn } from './idempotent/turns.ts';
 import { tracked } from './in-progress.ts';
 import { afterEffect, mayPass, repeated } from './outages.ts';
-import { sentenceOfLoss, whyNeverWritten, withPlainZeros } from './results.ts';
+import { sentenceOfLoss, snapshotOfResult, whyNeverWritten } from './results.ts';
 
 /** The tries to write a result that a call waits for. They are few, because calling again is safe. */
 const TRIES_MAX = 3;
@@ -95,7 +95,7 @@ function unawaited(lease: HeldLease): Persist {
 async function keep(registers: Registers, key: string, result: unknown, persist: Persist): Promise<Found> {
   try {
     const bytesClass = classOfBytes(result);
-    const value = await snapshotOf(registers, key, withPlainZeros(result));
+    const value = await snapshotOfResult(registers, key, result);
     if (bytesClass === undefined) return await persist(() => registers.write(key, value));
     return await persist(() => registers.write(key, value, { opId: opIdWith(bytesClass) }));
   } catch (error) {

@@ -2,8 +2,10 @@ import { type CallOptions, type Decided, RefusedError, type Registers, SteleErro
 import { assertFunction, assertText } from './arguments.ts';
 import { bytesAs, classInOpId, classOfBytes, opIdWith } from './bytes.ts';
 import { clientOf, isOutageLasting, snapshotOf, untyped } from './doubles.ts';
+import { foreignValue } from './foreign-value.ts';
+import { start } from './job-start.ts';
 import { afterEffect, reasonOf, repeated } from './outages.ts';
-import { sentenceOfLoss, whyNeverWritten, withPlainZeros } from './results.ts';
+import { sentenceOfLoss, snapshotOfResult, whyNeverWritten } from './results.ts';
 import { retirementIn } from './retired.ts';
 
 /** The value of `<job>.ended`. `result` is missing if the job has none. */
@@ -35,10 +37,11 @@ const OUTAGE_WAIT_MS = 30_000;
  * @param work Its result is JSON or bytes. Every call gets the stored form, in which a `Date` is text.
  * @param options `timeoutMs` applies to each step: the start, the wait for the end, and each try to write the end.
  * `signal` ends the first two, and the worker's wait after the present try. It stops neither the job nor the tries.
- * @throws UnknownOutcomeError if the start of the job is unknown: this call did not run it, and maybe no other will. If
- * the error names `<job>.ended`, the job did run.
+ * @throws UnknownOutcomeError if the start of the job is unknown: this call did not run it. Call again in this process,
+ * because maybe no other can. If the error names `<job>.ended`, the job did run.
  * @throws RefusedError if the start is refused, or if NATS denies the end. Then its message says that the job ran.
  * @throws RetiredError if the job is retired. It never runs again.
+ * @throws ValueError if `<job>.ended` has a value that is not the end of a job.
  * @throws WaitTimeoutError if the job did not end in time.
  * @example
  * const { sent } = await runOnce(registers, 'reports.2026-12', hostname(), () => sendReports());
@@ -54,8 +57,7 @@ export async function runOnce<Result>(
   assertFunction('The work', work);
   const ended = `${job}.ended`;
   const { timeoutMs, signal } = options;
-  const { outcome } = await registers.write(`${job}.started`, worker, options);
-  if (outcome === 'lost') {
+  if (!(await start(registers, job, worker, options))) {
     const decided = await registers.waitFor(ended, { timeoutMs, signal });
     return (await resultIn(registers, { decided }, { timeoutMs })) as Result;
   }
@@ -99,7 +101,7 @@ async function writeEnd(
     return { decided: await persist(() => to.write(name, value, options())), bytes: kept?.bytes };
   };
   try {
-    return await write(registers, await snapshotOf(registers, name, ending));
+    return await write(registers, await snapshotOfResult(registers, name, ending));
   } catch (error) {
     if (!isFinal(error)) throw error;
     // The others must not wait for a result that will never be written.
@@ -134,7 +136,7 @@ function isFinal(error: unknown): boolean {
 }
 
 function endingOf(result: unknown): Ending {
-  return result === undefined ? {} : { result: withPlainZeros(result) };
+  return result === undefined ? {} : { result };
 }
 
 const lossOf = (why: string) => ({ error: `The job ran, and is not run again. ${sentenceOfLoss(why)}` });
@@ -150,7 +152,12 @@ async function resultIn(registers: Registers, end: End, options: CallOptions): P
   const bytesClass = classInOpId(winner);
   const bytes = bytesClass && (end.bytes ?? (await registers.readBytes(`${name}.bytes`, options)));
   if (bytesClass !== undefined && bytes !== undefined) return bytesAs(bytesClass, bytes);
-  const ending = value as Ending;
-  if ('error' in ending) throw new Error(ending.error);
-  return ending.result;
+  if (!isEnding(value)) throw foreignValue(end.decided, 'the end of a job, such as {"error":"given up"}');
+  if ('error' in value) throw new Error(value.error);
+  return value.result;
+}
+
+function isEnding(value: unknown): value is Ending {
+  if (typeof value !== 'object' || value === null || Symbol.iterator in value) return false;
+  return 'error' in value || 'result' in value || Object.keys(value).length === 0;
 }

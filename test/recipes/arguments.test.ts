@@ -130,7 +130,8 @@ test('claim and elect refuse an owner, or name that owner to everybody', () =>
       const [name, owner] = [nextName('owners'), given as string];
       const claimed = await unlessRefused(() => recipes.claim(registers, name, owner));
       const term = await unlessRefused(() => recipes.elect(registers, name, owner));
-      if (typeof given !== 'string' && claimed === undefined && term === undefined) return;
+      const mayBeRefused = typeof given !== 'string' || given.trim() === '';
+      if (mayBeRefused && claimed === undefined && term === undefined) return;
       expect([claimed, term]).toEqual([
         { owner, isOurs: true },
         { epoch: 1, leader: owner },
@@ -164,7 +165,9 @@ test('commit and fateOf refuse their arguments, or agree', () =>
       async (prepared, patience) => {
         const name = nextName('transactions');
         const fate = await unlessRefused(() => recipes.commit(registers, name, prepared as Promise<unknown>));
-        expect(fate).toBe(prepared instanceof Promise ? 'committed' : undefined);
+        const isDeclined = [await prepared].flat(Number.POSITIVE_INFINITY as 1).includes(false);
+        const expected = isDeclined ? 'aborted' : 'committed';
+        expect(fate).toBe(prepared instanceof Promise ? expected : undefined);
         if (fate === undefined) return;
         expect([undefined, fate]).toContain(
           await unlessRefused(() => recipes.fateOf(registers, name, patience as number)),

@@ -1,4 +1,5 @@
 import type { Registers } from '../../index.ts';
+import { assertId } from '../arguments.ts';
 import { call } from '../idempotent/call.ts';
 import type { KeyedRequest } from '../idempotent/chains.ts';
 import { type Fingerprints, fingerprintOf, fingerprintOfTexts } from '../idempotent/fingerprint.ts';
@@ -6,7 +7,6 @@ import type { HeldLease } from '../idempotent/held-lease.ts';
 import { badOption, type IdempotentRun } from '../idempotent/options.ts';
 import { NotKept } from '../idempotent/steps.ts';
 import { tracked } from '../in-progress.ts';
-import { warnIfUnset } from '../warnings.ts';
 import { Attempt } from './attempt.ts';
 import { fingerprintsOf } from './bodies.ts';
 import type { Exchange } from './exchange.ts';
@@ -95,7 +95,7 @@ export class Guard<Args extends unknown[]> {
     if (!key) return responseTo(NO_KEY, exchange.presetHeaders());
     if (typeof key !== 'string') throw badOption('keyOf', 'a function that returns a string');
     if (typeof caller !== 'string') throw badOption('callerOf', 'a function that returns the caller as a string');
-    warnIfUnset('The result of callerOf', caller, 'All such callers share their keys and responses.');
+    assertId('The result of callerOf', caller);
     // A request that meets the middleware a second time would wait for itself.
     if (holdsKey(exchange.identities, { settings, caller, key })) return undefined;
     const request = { caller, key, ...(await this.#fingerprintsOf(exchange)) };
