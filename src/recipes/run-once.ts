@@ -3,6 +3,7 @@ import { assertFunction, assertText } from './arguments.ts';
 import { bytesAs, classInOpId, classOfBytes, opIdWith } from './bytes.ts';
 import { clientOf, isOutageLasting, snapshotOf, untyped } from './doubles.ts';
 import { foreignValue } from './foreign-value.ts';
+import { tracked } from './in-progress.ts';
 import { start } from './job-start.ts';
 import { afterEffect, reasonOf, repeated } from './outages.ts';
 import { sentenceOfLoss, snapshotOfResult, whyNeverWritten } from './results.ts';
@@ -32,7 +33,7 @@ const OUTAGE_WAIT_MS = 30_000;
  * `{ error: 'given up' }` to `<job>.ended`. If the worker is still alive, it gets that error too.
  *
  * A worker keeps trying to write the end for as long as its connection is open. Its call waits 30 seconds for that,
- * or about three on registers in memory.
+ * or about three on registers in memory. Disposing of the registers waits for a job until it is 30 seconds old.
  * @param worker the name of the worker, for the investigation of a job that does not end.
  * @param work Its result is JSON or bytes. Every call gets the stored form, in which a `Date` is text.
  * @param options `timeoutMs` applies to each step: the start, the wait for the end, and each try to write the end.
@@ -61,13 +62,19 @@ export async function runOnce<Result>(
     const decided = await registers.waitFor(ended, { timeoutMs, signal });
     return (await resultIn(registers, { decided }, { timeoutMs })) as Result;
   }
+  return (await tracked(registers, runOnce, OUTAGE_WAIT_MS, () => run(registers, ended, work, options))) as Result;
+}
+
+/** Runs a job that this call has started, and writes its end. */
+async function run(registers: Registers, ended: string, work: () => Promise<unknown>, options: CallOptions) {
+  const { timeoutMs, signal } = options;
   const ending = await Promise.resolve().then(work).then(endingOf).catch(failureOf);
   try {
     const isCutShort = () => signal?.aborted || isOutageLasting(registers);
     const end = await throughOutage(isCutShort, (persist) =>
       writeEnd(registers, ended, ending, { timeoutMs }, persist),
     );
-    return (await resultIn(registers, end, { timeoutMs })) as Result;
+    return await resultIn(registers, end, { timeoutMs });
   } catch (error) {
     throw afterEffect(error, `The job ran, and is not run again, but its end may not be in ${ended} yet.`);
   }

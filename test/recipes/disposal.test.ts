@@ -1,7 +1,7 @@
 import { connect } from 'nats';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { createRegisters, type RegisterClient, type Registers } from '../../src/index.ts';
-import { idempotentEndpoint, runIdempotent, withIdempotencyKey } from '../../src/recipes/index.ts';
+import { idempotentEndpoint, runIdempotent, runOnce, withIdempotencyKey } from '../../src/recipes/index.ts';
 import { startTestCluster, type TestCluster } from '../../src/testing/index.ts';
 import { PATIENT } from '../support/patient.ts';
 
@@ -30,6 +30,7 @@ test.each<[string, Recipe]>([
   ['the middleware', endpoint],
   ['runIdempotent', keyed],
   ['withIdempotencyKey', withIdempotencyKey],
+  ['runOnce', (registers, job, work) => runOnce(registers, job, 'ann', work)],
   ['a mirror', async (registers, ...rest) => keyed(await (registers as RegisterClient).mirror('none'), ...rest)],
 ])('disposing of the client waits until a handler has its result stored: %s', async (_, recipe) => {
   const [connection, scope] = [await connected(), crypto.randomUUID()];

@@ -14,7 +14,7 @@ export interface IdempotencySettings {
   readonly releaseOnError?: boolean | undefined;
   /**
    * The least time for which a key is remembered, such as `'7d'` (units: s, m, h, d). Then its registers are retired.
-   * For ever by default. A second `keep` in one scope causes a warning: to change it, use `earlier`.
+   * For ever by default. A second `keep` in one scope is refused: to change it, use `earlier`.
    */
   readonly keep?: string | undefined;
   /** The scope and the `keep` that this service had before. Their keys are still recognized. */

@@ -24,6 +24,9 @@ const INTENDED: readonly RegExp[] = [
   // The default connection is a `GivenConnection`. One of `nats` 2 still fits it, and has more members.
   /^(gets|passes) NodeOptions<1>\./,
   /^passes createNode\(1\)\.(close|drain|getServer|jetstream|publishMessage|reconnect|request|respondMessage|rtt|stats|status|subscribe)/,
+  // A client's `writeMany` is typed as awaitable, and a run has a signal.
+  /^passes (RegisterClient|TestRegisters)\.writeMany\(\)\.then$/,
+  /^passes IdempotentRun\.signal$/,
   // Each error has one constructor.
   /^passes NotAdmittedError\([12]?\)$/,
 ];
