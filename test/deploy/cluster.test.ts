@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { makeLearner } from '../../src/cli/admin/change/learner.ts';
-import { gatherStatus } from '../../src/cli/admin/cluster/gather.ts';
+import { askForStatus, gatherStatus } from '../../src/cli/admin/cluster/gather.ts';
 import { parseAccess } from '../../src/cli/connect/access.ts';
 import { connectMember } from '../../src/cli/connect/connection.ts';
 import { createRegisters } from '../../src/index.ts';
@@ -90,6 +90,13 @@ test('a user that may neither ask the members nor listen to them makes no learne
   const dataDir = join(await temporaryDirectory(), 'learner');
   const made = makeLearner(await nats.connect('writer'), where('writer'), { member: 'n3', dataDir });
   await expect(made).rejects.toThrow(/does not permit this user to publish on \$SRV/);
+});
+
+test('the user of a member may ask for the status, as the runbook does while the toolbox is down', async () => {
+  for (const { id, connection } of members) {
+    const answers = await askForStatus(connection, where(id));
+    expect(answers.map(({ member }) => member)).toEqual(expect.arrayContaining(['n1', 'n2', 'n3']));
+  }
 });
 
 test('members need every permission that they have', () => {

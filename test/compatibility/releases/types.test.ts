@@ -27,7 +27,10 @@ const INTENDED: readonly RegExp[] = [
   // A client's `writeMany` is typed as awaitable, and a run has a signal.
   /^passes (RegisterClient|TestRegisters)\.writeMany\(\)\.then$/,
   /^passes IdempotentRun\.signal$/,
+  // These settings had no effect.
+  /^(gets|passes) (NodeOptions\.settings|Settings)\.(decideDelayMs|handoverTimeoutMs|handoversInFlightMax)$/,
   // Each error has one constructor.
+  /^passes StoreVersionError\(\)$/,
   /^passes NotAdmittedError\([12]?\)$/,
 ];
 
