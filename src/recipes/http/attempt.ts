@@ -24,6 +24,7 @@ export class Attempt {
   #resolve!: (response: Answer | Promise<Answer>) => void;
   #hasOutcome = false;
   #isCutShort = false;
+  #isDestroyed = false;
   #fallback: Promise<Answer> | undefined;
   #confirmed: Promise<Answer> | undefined;
   #freeing: Promise<Answer> | undefined;
@@ -59,9 +60,18 @@ export class Attempt {
     return this.#isCutShort;
   }
 
-  /** Whether the last response is of unknown origin and would free the key, and no promise of the handler is pending. */
+  /**
+   * Whether no promise of the handler is pending, and it has destroyed its response, or the last response is of unknown
+   * origin and would free the key.
+   */
   get seemsGivenUp(): boolean {
-    return !this.#hasOutcome && this.#pending === 0 && this.#freeing !== undefined && this.#freeing === this.#fallback;
+    if (this.#hasOutcome || this.#pending > 0) return false;
+    return this.#isDestroyed || (this.#freeing !== undefined && this.#freeing === this.#fallback);
+  }
+
+  /** Notes that the handler has destroyed its response. */
+  noteDestroyed(): void {
+    this.#isDestroyed = true;
   }
 
   noteDisconnect(): void {

@@ -75,6 +75,7 @@ export class HeldResponse {
       });
     });
     this.#disconnectFilter = new DisconnectFilter(request, response, attempt, layers);
+    this.#watchDestroy();
     this.watchHead(response, HEAD_WRITERS);
     divert(response, ['statusCode'], () => void this.#noteHead());
     this.#isConverted = conversionsOf(response);
@@ -158,6 +159,20 @@ export class HeldResponse {
         return method.apply(object, args);
       };
     }
+  }
+
+  /** Node does not call `destroy` when a client leaves. A pipeline calls it in any context, once its source has broken. */
+  #watchDestroy(): void {
+    const response = this.#response;
+    const { destroy } = response;
+    let source: { readonly destroyed?: boolean } | undefined;
+    response.once('pipe', (piped?: typeof source) => {
+      source = piped;
+    });
+    response.destroy = (...args) => {
+      if (this.#layers.isInHandler || source?.destroyed) this.#attempt.noteDestroyed();
+      return destroy.apply(response, args);
+    };
   }
 
   #noteEnd(): void {
