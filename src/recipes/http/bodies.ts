@@ -9,7 +9,7 @@ import {
 
 /** The body of a request: its bytes, or what a parser has made of them, with the bytes if they are still known. */
 export type Body =
-  | { readonly bytes: Uint8Array; readonly type: string | undefined }
+  | { readonly bytes: Uint8Array; readonly type: string | undefined; readonly isRawBody?: boolean }
   | { readonly parsed: unknown; readonly raw?: Uint8Array | undefined };
 
 const UTF8 = new TextEncoder();
@@ -33,7 +33,9 @@ export async function fingerprintsOf(body: Body): Promise<Fingerprints> {
   if (boundary === undefined) return { fingerprint };
   // A client draws a new boundary each time that it sends a form.
   const parts = split(body.bytes, UTF8.encode(`--${boundary}`));
-  return { fingerprint, alias: await fingerprintOfTexts(await eachFingerprint(parts)) };
+  const alias = await fingerprintOfTexts(await eachFingerprint(parts));
+  // A stored claim that goes by the fields of this form has its bytes in `raw`.
+  return { fingerprint, alias, raw: body.isRawBody ? fingerprint : undefined };
 }
 
 export function boundaryIn(type = ''): string | undefined {

@@ -1,9 +1,10 @@
 import type { ServerResponse } from 'node:http';
+import { text } from 'node:stream/consumers';
 import cookie from '@fastify/cookie';
-import multipart from '@fastify/multipart';
+import multipart, { type MultipartFile } from '@fastify/multipart';
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
 import express from 'express';
-import fastify from 'fastify';
+import fastify, { type FastifyInstance } from 'fastify';
 import { Hono, type MiddlewareHandler } from 'hono';
 import multer from 'multer';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -72,6 +73,69 @@ describe('a multipart parser before the middleware', () => {
     expect(await (await start([multer().none()])).send({ body })).toMatchObject({ body: 'paid' });
   });
 
+  const part = (name: string, value: string, more = '') =>
+    `Content-Disposition: form-data; name="${name}"${more}\r\n\r\n${value}\r\n`;
+  const formWith = (parts: string[], boundary = 'AAAA') => ({
+    headers: { 'Content-Type': `multipart/form-data; boundary=${boundary}` },
+    body: `${parts.map((one) => `--${boundary}\r\n${one}`).join('')}--${boundary}--\r\n`,
+  });
+  const TYPED = [...'abc'].map((name) => part(name, '1', '\r\nContent-Type: text/plain; charset=utf-8'));
+  const WITHOUT_FILE = Object.entries({
+    'a type for each field': TYPED,
+    'numbered names': Array.from({ length: 40 }, (_, index) => part(`ids[${index}]`, '1')),
+    JSON: [part('meta', JSON.stringify({ note: '; filename="a"'.repeat(9) }), '\r\nContent-Type: application/json')],
+    'an empty file input': [...TYPED, part('scan', '', '; filename=""\r\nContent-Type: application/octet-stream')],
+  });
+  async function startFastify(options = {}) {
+    const app = fastify().register(multipart, { attachFieldsToBody: 'keyValues', ...options });
+    for (const scope of ['pay', 'all'])
+      await app.register(recipes.fastifyIdempotency(registers, { ...OPTIONS, scope }));
+    await app.post('/pay', async () => 'paid').ready();
+    return await clientOf(app.routing);
+  }
+
+  test.each([
+    ['multer', async () => (await start([multer().single('scan')])).send],
+    ['Fastify', () => startFastify({ onFile: ({ file }: MultipartFile) => text(file) })],
+  ])('may get any form without a file in %s', async (_, begin) => {
+    const send = await begin();
+    for (const [key, parts] of WITHOUT_FILE) {
+      expect(await send({ key, ...formWith(parts) }), key).toMatchObject({ body: 'paid', isReplay: false });
+      const { headers, body } = formWith(parts, 'BBBB');
+      const chunked = { headers: { ...headers, 'Idempotency-Key': key }, body: new Blob([body]).stream() };
+      const retry = await fetch(send.url, { method: 'POST', duplex: 'half', ...chunked });
+      expect([await retry.text(), retry.headers.has('Idempotent-Replayed')], key).toEqual(['paid', true]);
+      expect(await send({ key, ...formWith([...parts, part('to', 'bob')]) }), key).toMatchObject({ status: 422 });
+    }
+  });
+
+  test.each([
+    ['without content', part('scan', '', '; filename="scan.txt"')],
+    ['without a name', part('scan', 'a', '\r\nContent-Type: application/octet-stream')],
+  ])('is refused in Fastify if it hides a file %s', async (_, file) => {
+    const send = await startFastify({ onFile: ({ file }: MultipartFile) => text(file) });
+    expect(await send(formWith([...TYPED, file]))).toMatchObject(refusal('payloadOf'));
+  });
+
+  test.each([
+    ['without a file, whatever its boundary', TYPED, 'BBBB'],
+    ['with a hidden file, if its bytes are the same', [part('scan', 'a'.repeat(99), '; filename="a"')], 'AAAA'],
+  ])('with rawBody recognizes a form that was stored by its fields, %s', async (_, parts, boundary) => {
+    const listNoFiles: express.RequestHandler = (request, _, next) => {
+      request.files = [];
+      next();
+    };
+    const parsers = [express.raw({ type: '*/*' }), keepBytes];
+    const [byFields, plain] = [await start([...parsers, listNoFiles]), await start(parsers)];
+    for (const [key, first, second] of [
+      ['up', byFields, plain],
+      ['down', plain, byFields],
+    ] as const) {
+      await first.send({ key, ...formWith(parts) });
+      expect(await second.send({ key, ...formWith(parts, boundary) })).toMatchObject({ status: 200, isReplay: true });
+    }
+  });
+
   test('may drop a file, if it lists those that it keeps', async () => {
     const { send } = await start([multer({ fileFilter: (_request, _file, done) => done(null, false) }).any()]);
     expect(await send({ body: formOf('a') })).toMatchObject({ body: 'paid' });
@@ -107,18 +171,44 @@ describe('a version with other private parts is refused', () => {
     }
   });
 
-  test.each(['fastify.reply.serializer', 'fastify.reply.setCookies'])('in Fastify, without %s', async (description) => {
-    const app = fastify().register(cookie);
+  const otherCookies = Object.assign(
+    async (app: FastifyInstance) => void app.decorateReply('setCookie', vi.fn() as never),
+    {
+      [Symbol.for('skip-override')]: true,
+      [Symbol.for('plugin-meta')]: { name: '@fastify/cookie' },
+    },
+  );
+  const dropSerializer = (app: FastifyInstance) =>
     app.addHook('onRequest', async (_, reply) => {
       for (const symbol of Object.getOwnPropertySymbols(reply))
-        if (symbol.description === description) Reflect.deleteProperty(reply, symbol);
+        if (symbol.description === 'fastify.reply.serializer') Reflect.deleteProperty(reply, symbol);
     });
+  test.each([
+    ['its serializer', dropSerializer],
+    ['the list of cookies', (app: FastifyInstance) => app.register(otherCookies)],
+  ])('in Fastify, without %s', async (_, change) => {
+    const app = fastify();
+    change(app);
     // Fastify itself needs its serializer for an error page.
     app.setErrorHandler((error, _, reply) => void reply.hijack().raw.writeHead(500).end(`${error}`));
     await app.register(recipes.fastifyIdempotency(registers, OPTIONS));
     await app.post('/pay', async (_, reply) => void reply.hijack().raw.end('paid')).ready();
     const send = await clientOf(app.routing);
     for (const _ of [1, 2]) expect(await send()).toMatchObject(refusal(UNKNOWN));
+  });
+
+  test('but not @fastify/cookie that is registered after the plugin of the routes', async () => {
+    const app = fastify().register(async (api) => {
+      await api.register(recipes.fastifyIdempotency(registers, OPTIONS));
+      api.post('/pay', (_, reply) => reply.setCookie('cart', 'empty').send('paid'));
+    });
+    await app.register(cookie).ready();
+    const send = await clientOf(app.routing);
+    for (const isReplay of [false, true]) {
+      const answer = await send();
+      expect(answer).toMatchObject({ body: 'paid', isReplay });
+      expect(answer.headers.getSetCookie()).toEqual(['cart=empty; SameSite=Lax']);
+    }
   });
 
   test("but not a service's own setCookie in Fastify", async () => {

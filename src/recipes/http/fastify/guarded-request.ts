@@ -35,7 +35,7 @@ export class FastifyGuardedRequest<Request extends FastifyRequestLike> {
     const exchange = exchangeOf<[Request]>(request.raw, {
       identities: [request, request.raw],
       url: request.originalUrl,
-      parsed: { body: request.body, rawBody: takeTappedBody(request.raw) },
+      parsed: { body: request.body, ...takeTappedBody(request.raw) },
       presetHeaders: () => pairsOf(reply.getHeaders()),
       isAnswered: () => this.#isAnswered || reply.sent,
       args: () => [request],

@@ -1,4 +1,4 @@
-import type { NodeResponse } from '../node/response.ts';
+import { type NodeResponse, spareResponse } from '../node/response.ts';
 import { unknownVersion } from '../problems.ts';
 import type { Reply } from './reply.ts';
 
@@ -45,10 +45,13 @@ export function routeOf(request: object): RouteContext {
 }
 
 /** @throws BadInputError if a reply keeps its serializer or its cookies in another way. Unused ones are null. */
-export function assertKnown(reply: Reply): void {
+export function assertKnown(request: object, reply: Reply): void {
   if (serializerIn(reply) === undefined) throw unknownVersion('Fastify');
-  if (reply.server.hasPlugin('@fastify/cookie') && cookiesIn(reply) === undefined)
-    throw unknownVersion('@fastify/cookie');
+  if (!reply.server.hasPlugin('@fastify/cookie') || cookiesIn(reply) !== undefined) return;
+  // If a parent registers that plugin after this context, a reply gets its list only when it is first needed.
+  const probe = new (routeOf(request).Reply)(spareResponse({}), Object.create(request), reply.log);
+  probe.setCookie?.('probe', '', { signed: false });
+  if (cookiesIn(probe) === undefined) throw unknownVersion('@fastify/cookie');
 }
 
 /** Adds a hook after all `preHandler` hooks. */

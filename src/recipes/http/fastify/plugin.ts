@@ -47,7 +47,7 @@ export function fastifyIdempotency<Request extends FastifyRequestLike = FastifyR
   const cover = (request: Request, reply: Reply) => {
     const route = routeOf(request);
     if (covered.has(route)) return;
-    assertKnown(reply);
+    assertKnown(request, reply);
     covered.add(route);
     // A replay skips whatever follows. The hooks of a route are complete only now, whenever the plugin was registered.
     addLastHook(route, stele);

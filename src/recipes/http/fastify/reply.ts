@@ -28,6 +28,7 @@ export interface Reply {
   header(name: string, value: unknown): Reply;
   removeHeader(name: string): Reply;
   serializer(serialize: unknown): Reply;
+  setCookie?(name: string, value: string, options: object): unknown;
   hijack(): Reply;
   send(payload?: unknown): Reply;
   then(resolve: () => void, reject?: (error: unknown) => void): void;

@@ -80,9 +80,9 @@ export class RequestBody {
     const raw = rawBodyIn(request, parsed);
     const isForm = /^multipart\//i.test(type);
     if (isParsed && !isForm) return { parsed: parsed.body, raw };
-    if (isParsed && !mayLackFile(parsed, request.headers)) return { parsed: formIn(parsed), raw };
+    if (isParsed && !mayLackFile(parsed, request, raw)) return { parsed: formIn(parsed), raw };
     if (raw === undefined) throw isParsed ? filesAreHidden() : bodyIsGone();
-    return { bytes: raw, type };
+    return { bytes: raw, type, isRawBody: true };
   }
 }
 

@@ -8,6 +8,8 @@ export interface Parsed {
   readonly rawBody?: unknown;
   readonly file?: unknown;
   readonly files?: unknown;
+  /** Whether the bytes of the form were seen, and had no file. */
+  readonly isFileless?: boolean;
 }
 
 /**
@@ -26,11 +28,37 @@ export function formIn({ body, file, files }: Parsed): [fields: unknown, uploads
 }
 
 /**
- * Returns whether a form shows no file, though its request had room for a further part, or has no stated length. A parser
- * that leaves `files`, even an empty one, has listed all that it keeps.
+ * Returns whether a form shows no file, and nothing rules out that its parser has kept one. A parser that leaves `files`,
+ * even an empty one, has listed all that it keeps.
  */
-export function mayLackFile({ body, file, files }: Parsed, headers: NodeRequest['headers']): boolean {
+export function mayLackFile(parsed: Parsed, request: NodeRequest, raw: Uint8Array | undefined): boolean {
+  const { body, file, files } = parsed;
   if (file !== undefined || files !== undefined || typeof body !== 'object' || ArrayBuffer.isView(body)) return false;
+  if (parsed.isFileless || !hasRoomForFile(body, request.headers)) return false;
+  return raw === undefined ? !(parsed === request && isAsMulterLeftIt(parsed)) : !isFileless(raw, request.headers);
+}
+
+/** Returns whether these bytes are a whole form, none of whose parts is a file. An empty file input is none. */
+export function isFileless(bytes: Uint8Array, headers: NodeRequest['headers']): boolean {
+  const boundary = boundaryIn(headers['content-type']?.toString());
+  const [, ...parts] = `\r\n${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')}`.split(
+    `\r\n--${boundary}`,
+  );
+  const isFile = (part: string) => {
+    const [head = ''] = part.split('\r\n\r\n', 1);
+    const isEmptyInput = head.includes('filename=""') && part === `${head}\r\n\r\n`;
+    return /;\s*filename\*?=|application\/octet-stream/i.test(head) && !isEmptyInput;
+  };
+  return parts.at(-1)?.startsWith('--') === true && !parts.some(isFile);
+}
+
+/** multer makes a body without a prototype, and adds `file` or `files` for each file that it keeps. */
+function isAsMulterLeftIt(parsed: Parsed): boolean {
+  return Object.getPrototypeOf(Object(parsed.body)) === null && !('file' in parsed || 'files' in parsed);
+}
+
+/** Returns whether a form shows no file, though its request had room for a further part, or has no stated length. */
+function hasRoomForFile(body: object | null, headers: NodeRequest['headers']): boolean {
   const boundary = boundaryIn(headers['content-type']?.toString());
   const frame = `--${boundary}\r\nContent-Disposition: form-data; name=""\r\n\r\n\r\n`.length;
   let rest = Number(headers['content-length'] ?? Number.POSITIVE_INFINITY) - `--${boundary}--`.length;
