@@ -55,6 +55,8 @@ import { valueOfBytes } from './values.ts';
 const MIRROR_BYTES_MAX = 100_000_000;
 /** The longest time that writes wait for a reader of new decisions to find its start. */
 const READER_START_MS = 500;
+/** The time that disposal leaves to the watches and waits of running handlers. */
+const DISPOSAL_GRACE_MS = 1_000;
 
 /** The key of a method for the recipes, which repeat this name, since they import nothing internal. */
 export const DELAY_DISPOSAL = Symbol.for('stele.delayDisposal');
@@ -296,9 +298,22 @@ export class Client implements RegisterClient {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    // A running handler may need its waits, and its result needs the connection, which is usually closed next.
-    const [calls] = this.#shared.calls;
-    if (calls.size > 0) await Promise.all(calls);
+    const { calls, connection } = this.#shared;
+    if (calls[0].size === 0) return this.#endSubscriptions();
+    // The result of a handler needs the connection, which is usually closed next. It needs no subscription, and the
+    // handler may not end before its watch does.
+    const ended = Promise.all(calls[0]);
+    let isOver = false;
+    const over = Promise.race([ended, connection.closed?.() ?? ended]).finally(() => {
+      isOver = true;
+    });
+    while (!isOver) {
+      await within(over, DISPOSAL_GRACE_MS);
+      this.#endSubscriptions();
+    }
+  }
+
+  #endSubscriptions(): void {
     const error = new RefusedError(503, 'These registers were disposed, so the wait has ended.');
     for (const end of [...this.#shared.subscriptions]) end(error);
   }

@@ -17,6 +17,7 @@ import { settle } from './requests/settle.ts';
 import { settleWrite } from './requests/settle-write.ts';
 import { previewOf } from './retiring/preview.ts';
 import { assertNoRandomIds } from './retiring/random-ids.ts';
+import { assertMissesNoKeys } from './retiring/recipe-keys.ts';
 import { askOutlook, requestRetirement } from './retiring/request.ts';
 import type { AskedRule } from './retiring/rule.ts';
 
@@ -136,9 +137,10 @@ export class ClientOperations {
     return listNames(this.#options, pattern, options);
   }
 
-  /** See `assertNoRandomIds` and `requestRetirement`. */
+  /** See `assertMissesNoKeys`, `assertNoRandomIds` and `requestRetirement`. */
   async retire(asked: AskedRule, call: CallOptions): Promise<RetireOutcome> {
     const { signal, timeoutMs = this.#options.timeoutMs } = call;
+    await this.#assertMissesNoKeys(asked, call);
     await assertNoRandomIds(asked.rule, {
       read: (name) => this.read(name, call),
       list: (pattern, range) => this.list(pattern, { ...call, ...range }),
@@ -151,8 +153,16 @@ export class ClientOperations {
   /** See `previewOf`. */
   async preview(asked: AskedRule, call: CallOptions): Promise<RetirePreview> {
     const { signal, timeoutMs = this.#options.timeoutMs } = call;
+    await this.#assertMissesNoKeys(asked, call);
     const outlook = await askOutlook({ ...this.#options, timeoutMs, signal }, asked);
     return await previewOf(asked.rule, outlook, (pattern) => this.list(pattern, call));
+  }
+
+  #assertMissesNoKeys({ rule }: AskedRule, call: CallOptions): Promise<void> {
+    return assertMissesNoKeys(rule, async (name) => {
+      const answer = await this.read(name, call);
+      return answer.outcome === 'empty' ? undefined : answer;
+    });
   }
 
   #onRetired(name: string): RetiredError {

@@ -28,9 +28,12 @@ import type { Decisions, Watch } from './subscriptions.ts';
 export type Many<Item> = Iterable<Item> | AsyncIterable<Item>;
 
 /**
- * Write-once registers over NATS. Disposing of them waits for running handlers, as `drainIdempotency` does. Then it ends
- * all watches, readers of the stream and waits, and leaves the connection open. This is the part of a
- * `RegisterClient` that most recipes need, and that a test double provides.
+ * Write-once registers over NATS. This is the part of a `RegisterClient` that most recipes need, and that a test double
+ * provides.
+ *
+ * Disposing of them ends all watches, readers of the stream and waits within a second, and leaves the connection open.
+ * While that is open, it also waits for running handlers and jobs, as `drainIdempotency` does. So do not await it inside
+ * one: it would wait for itself, for about 30 seconds.
  */
 export interface Registers<Input = unknown, Value = unknown> extends AsyncDisposable {
   /**
@@ -198,8 +201,9 @@ export interface ClientMethods<Input = unknown, Value = unknown> {
   /**
    * Closes names for ever, and has their values erased. It cannot be undone, and repeating it is harmless.
    * @throws BadInputError for an invalid name or mark, an unknown option, or `before` or `keep` set to `undefined`;
-   * and for the first time mark of a name, if it would erase random ids by chance.
-   * @throws UnavailableError if those ids could not be listed. Nothing was retired.
+   * for the first time mark of a name, if it would erase random ids by chance; and for a time mark or `keep` of a scope
+   * whose idempotency keys have their mark on `<scope>._keys`.
+   * @throws UnavailableError if the reads and lists for those checks failed. Nothing was retired.
    * @throws RefusedError if this call retired nothing: NATS does not permit it (403), the mark is in the future (400),
    * or the limit of rules is reached (413).
    * @throws UnknownOutcomeError if there was no certain answer. Call it again.

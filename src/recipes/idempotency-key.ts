@@ -1,11 +1,11 @@
 import { LRUCache } from 'lru-cache';
-import { type Decided, type Registers, ValueError, type WriteOutcome } from '../index.ts';
-import { assertFunction } from './arguments.ts';
+import { type CallOptions, type Decided, type Registers, ValueError, type WriteOutcome } from '../index.ts';
+import { assertFunction, assertOptions, refuse } from './arguments.ts';
 import { bytesAs, classInOpId, classOfBytes, opIdWith } from './bytes.ts';
-import { untyped } from './doubles.ts';
+import { isOutageLasting, untyped } from './doubles.ts';
 import type { HeldLease } from './idempotent/held-lease.ts';
 import { LEASE } from './idempotent/options.ts';
-import { type Turn, takeTurn } from './idempotent/turns.ts';
+import { type Turn, takeTurn, type Wait } from './idempotent/turns.ts';
 import { tracked } from './in-progress.ts';
 import { afterEffect, mayPass, repeated } from './outages.ts';
 import { sentenceOfLoss, snapshotOfResult, whyNeverWritten } from './results.ts';
@@ -13,6 +13,8 @@ import { sentenceOfLoss, snapshotOfResult, whyNeverWritten } from './results.ts'
 /** The tries to write a result that a call waits for. They are few, because calling again is safe. */
 const TRIES_MAX = 3;
 const UNWRITTEN_MAX = 1_000;
+/** The default wait for another call. It outlasts the lease of one that has died. */
+const WAIT_MS = 2 * LEASE.leaseMs;
 
 /** The register of a key. A note that typed registers have rejected has no `winner`. */
 type Found = Pick<Decided, 'name' | 'value' | 'bytes'> & { readonly winner?: string };
@@ -32,6 +34,9 @@ const unwrittenOf = new WeakMap<Registers, LRUCache<string, { readonly result: u
  * for each request: a second request with the same key gets the result of the first.
  * @param handler Its result is JSON or bytes, at most 65,536 bytes; null if there is none. Every call gets the
  * stored form, in which a `Date` is text.
+ * @param options `timeoutMs`, 60,000 by default, and `signal` end the wait for another call with the key. They stop
+ * neither a handler nor the write of its result.
+ * @throws WaitTimeoutError if the handler of another call has not ended in time. Calling again is safe.
  * @throws ValueError if the handler ran, now or earlier, but its result cannot be stored. It does not run again.
  * @throws UnknownOutcomeError if the handler ran, and three tries did not store its result. This process keeps
  * trying.
@@ -44,20 +49,33 @@ export async function withIdempotencyKey<Result extends NonNullable<unknown> | n
   registers: Registers,
   key: string,
   handler: () => Promise<Result>,
+  options: CallOptions = {},
 ): Promise<Result> {
   assertFunction('The handler', handler);
-  const kept = await tracked(registers, withIdempotencyKey, LEASE.leaseMs, () => findOrRun(registers, key, handler));
+  assertOptions(options);
+  const { signal, timeoutMs = WAIT_MS } = options;
+  if (typeof timeoutMs !== 'number' || !(timeoutMs >= 0)) refuse('The option timeoutMs', timeoutMs, 'a number from 0');
+  const wait = { signal, timeoutMs, untilMs: performance.now() + timeoutMs };
+  const kept = await tracked(registers, withIdempotencyKey, LEASE.leaseMs, () =>
+    findOrRun(registers, key, handler, wait),
+  );
   unwrittenOf.get(registers)?.delete(key);
   return resultIn(kept) as Result;
 }
 
-async function findOrRun(registers: Registers, key: string, handler: () => Promise<unknown>): Promise<Found> {
+async function findOrRun(
+  registers: Registers,
+  key: string,
+  handler: () => Promise<unknown>,
+  wait: Wait,
+): Promise<Found> {
   for (;;) {
+    wait.signal?.throwIfAborted();
     const found = await registers.find(key).catch(noteIn);
     if (found !== undefined) return found;
     const unwritten = unwrittenOf.get(registers)?.get(key);
     if (unwritten !== undefined) return await keepOrRemember(registers, key, unwritten.result);
-    const turn = await takeTurn(registers, key);
+    const turn = await takeTurn(registers, key, wait);
     if (turn !== undefined) return await run(registers, key, handler, turn).finally(() => turn.lease.letGo());
   }
 }
@@ -80,14 +98,17 @@ async function keepOrRemember(registers: Registers, key: string, result: unknown
     const unwritten = unwrittenOf.get(registers) ?? new LRUCache({ max: UNWRITTEN_MAX });
     unwrittenOf.set(registers, unwritten.set(key, { result }));
     // Other processes do not know the result, and would run the handler again.
-    if (lease !== undefined && mayPass(error)) lease.keepFor(keep(registers, key, result, unawaited(lease)));
+    if (lease !== undefined && mayPass(error)) lease.keepFor(keep(registers, key, result, unawaited(registers, lease)));
     throw afterEffect(error, `The handler for ${key} ran, but its result may not be stored yet.`);
   }
 }
 
-/** Repeats a write for as long as a lease can last, and keeps no process alive between the tries. */
-function unawaited(lease: HeldLease): Persist {
-  const isWanted = () => performance.now() < lease.untilMs;
+/**
+ * Repeats a write for as long as a lease can last, and keeps no process alive between the tries. Registers in memory
+ * have no other process to store it for, and the tries would keep this one alive.
+ */
+function unawaited(registers: Registers, lease: HeldLease): Persist {
+  const isWanted = () => performance.now() < lease.untilMs && !isOutageLasting(registers);
   return (write) => repeated(write, isWanted, () => false);
 }
 

@@ -9,7 +9,10 @@ const inProgress = new WeakMap<Registers, Map<Promise<void>, object>>();
 /** Waits for the calls in progress of one owner, or of all. */
 export async function drain(registers: Registers, owner?: object): Promise<void> {
   const calls = [...(inProgress.get(registers) ?? [])];
+  // The limits of the calls keep no process alive.
+  const keepAlive = setTimeout(() => undefined, TIMER_MS_MAX);
   await Promise.all(calls.map(([ended, its]) => (its === (owner ?? its) ? ended : undefined)));
+  clearTimeout(keepAlive);
 }
 
 /** Does work that `drain` and the disposal of the registers wait for, for `limitMs` at most. */

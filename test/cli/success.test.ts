@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { createRegisters, type RegisterClient } from '../../src/index.ts';
+import { runIdempotent } from '../../src/recipes/index.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
 import { MAIN } from '../support/command.ts';
 import { natsServer, temporaryDirectory } from '../support/host.ts';
@@ -128,6 +129,13 @@ describe('a time mark', () => {
     const strays = ['a', 'b', 'c'].map((part) => `real.${randomId(0)}.${part}`);
     await write(`real.${OLD_ULID}`, `real.${OLD_ULID.replace(/V$/, 'W')}`, ...strays);
     expect(await stele('retire real --before 2026-01-01 --yes')).toMatchObject({ code: 0, stdout: said('covers 2') });
+  });
+
+  test('is neither set nor stopped beside the idempotency keys of a scope', async () => {
+    await runIdempotent(registers, { scope: 'pay', keep: '7d', caller: 'ann', key: 'k' }, () => 1);
+    for (const flags of ['--keep forever', '--keep forever --dry-run', '--keep 1d --yes'])
+      expect(await stele(`retire pay ${flags}`)).toMatchObject({ code: 2, stderr: said('Use the name pay._keys') });
+    expect(await stele('retire pay._keys --keep forever')).toMatchObject({ code: 0 });
   });
 
   test('stops if the list gets no answer, where a rule for a name goes on', async () => {

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'nats';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { createRegisters, type RegisterClient, type Registers } from '../../src/index.ts';
@@ -53,3 +54,27 @@ test('disposing of the client gives up on a handler after waitMs and leaseMs', a
   await new Promise<void>((begin) => void runIdempotent(registers, options, () => new Promise(() => begin())));
   await expect(registers[Symbol.asyncDispose]()).resolves.toBeUndefined();
 });
+
+test('disposing of the client does not wait for a handler once the connection is closed', async () => {
+  const connection = await connected();
+  const registers = createRegisters(connection, PATIENT);
+  await new Promise<void>((begin) => void runOnce(registers, 'closed', 'ann', () => new Promise(() => begin())));
+  await connection.close();
+  await expect(within(registers[Symbol.asyncDispose]())).resolves.toBeUndefined();
+});
+
+test('disposing of the client ends the watch and the wait of a job, whose result is then stored', async () => {
+  const registers = createRegisters(await connected(), PATIENT);
+  let disposed: PromiseLike<void> | undefined;
+  const job = runOnce(registers, 'watching', 'ann', async () => {
+    const watch = registers.watch('none.>');
+    disposed = registers[Symbol.asyncDispose]();
+    for await (const _ of watch);
+    return await registers.waitFor('none').catch(() => 'ended');
+  });
+  expect(await within(job)).toBe('ended');
+  await disposed;
+});
+
+/** Gives up long before disposal would. */
+const within = (promise: PromiseLike<unknown>) => Promise.race([promise, sleep(10_000, 'waiting', { ref: false })]);

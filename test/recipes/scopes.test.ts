@@ -1,5 +1,6 @@
 import type { NatsConnection } from 'nats';
 import { beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
+import { subjectsOf } from '../../src/common/contract/subjects.ts';
 import { BadInputError, createRegisters, type RegisterClient, RetiredError } from '../../src/index.ts';
 import { type IdempotencySettings, idempotentEndpoint, runIdempotent } from '../../src/recipes/index.ts';
 import { startTestCluster } from '../../src/testing/index.ts';
@@ -53,6 +54,12 @@ describe('the rule of a keep', () => {
 });
 
 describe('a scope keeps its names', () => {
+  /** Sets the mark as a plain client does. The library refuses it once the scope has keys. */
+  async function markUnchecked(keep: string) {
+    const reply = await nats.request(subjectsOf().retireOf(scope), JSON.stringify({ keep }), { timeout: 30_000 });
+    expect(reply.json()).toMatchObject({ outcome: 'retired' });
+  }
+
   test('if it has a mark', async () => {
     await registers.retire(scope, { keep: '7d' });
     const key = uuidAt(Date.now());
@@ -62,14 +69,14 @@ describe('a scope keeps its names', () => {
 
   test('if it gets a mark later', async () => {
     await call({ keep: '7d' });
-    await registers.retire(scope, { keep: '30d' });
+    await markUnchecked('30d');
     expect(await call({ keep: '168h' })).toMatchObject({ isReplay: true });
   });
 
   test.each([0, 1, 2, 3, 4, 5])('if it gets a mark %i reads after the first request has begun', async (reads) => {
     const first = call({ keep: '7d' });
     for (let count = 0; count < reads; count += 1) await registers.read('other');
-    await registers.retire(scope, { keep: '7d' });
+    await markUnchecked('7d');
     await Promise.all([first, call({ keep: '7d' })]);
     expect(await call({ keep: '7d' })).toMatchObject({ isReplay: true });
     expect(handler).toHaveBeenCalledTimes(1);

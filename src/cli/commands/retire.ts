@@ -1,6 +1,7 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import type { NatsConnection } from 'nats';
 import type { RegisterClient, RetireOptions, RetireOutcome, RetirePreview } from '../../client/index.ts';
+import { assertMissesNoKeys } from '../../client/retiring/recipe-keys.ts';
 import { BadInputError, RefusedError, UnavailableError } from '../../common/contract/errors.ts';
 import { describeLag, showTime } from '../../common/contract/mark-words.ts';
 import { asSender, parseRetirement, problemWithRetiredName } from '../../common/contract/retirement.ts';
@@ -29,6 +30,9 @@ A time mark is refused if most ids below the name have impossible times: they ar
 look old by chance. So it needs the count, unless the disks are too full for that or this user may
 not list. Other rules go on without it.
 
+The idempotency keys of a scope have their mark on <scope>._keys. Use that name: a time mark on the
+scope itself is refused, unless it has one already.
+
 This user needs permission to publish on $RETIRE.register.@.<name>, and to list the registers. The
 members need permission to subscribe to $RETIRE.register.@.>.
 
@@ -43,8 +47,8 @@ Examples:
 Exit codes:
   0  retired: a majority of the members has the rule; with --dry-run: counted
   1  the answer to the question was not yes: nothing was retired
-  2  bad usage or input, a mark in the future or over random ids, too many rules, or neither a
-     terminal nor --yes: nothing was retired
+  2  bad usage or input, a mark in the future, over random ids or beside <name>._keys, too many
+     rules, or neither a terminal nor --yes: nothing was retired
   3  unknown (it may still take effect); or nothing was retired, because there is no quorum, a
      member or an observer runs an unsupported release, or NATS cannot be reached or does not
      permit it`;
@@ -97,6 +101,7 @@ async function retire(name: string, flags: RetireFlags): Promise<number> {
       );
     }
     await checkReleases(connection, rule, flags);
+    await checkStop(registers, rule);
     await tell(meaningOf(rule, Date.now()), flags);
     const preview = stopsMark(rule) ? undefined : await showPreview(registers, rule, mark, flags);
     if (!stopsMark(rule) && (await isNotErasable(connection, subjectsOf(prefix))))
@@ -114,6 +119,11 @@ async function checkReleases(connection: NatsConnection, rule: Retirement, flags
   if (flags.dryRun || stopsMark(rule)) return;
   const { askIfPossible } = await import('../admin/cluster/present.ts');
   requireSupported(await askIfPossible(connection, flags), 'Nothing was retired.');
+}
+
+/** Refuses to stop a mark that is on another name, also in a dry run. Other rules get this check with their count. */
+async function checkStop(registers: RegisterClient, rule: Retirement): Promise<void> {
+  if (stopsMark(rule)) await assertMissesNoKeys(rule, (name) => registers.readBytes(name));
 }
 
 const SENTENCES = {

@@ -2,6 +2,7 @@ import { BadInputError, RefusedError, RetiredError, SteleError } from '../../com
 import { NAME_BYTES_MAX } from '../../common/contract/names.ts';
 import type { Retirement } from '../../common/contract/retirement.ts';
 import type { ListOptions } from '../options.ts';
+import { LONG_AGO, setsTimeMark } from './rule.ts';
 import { Survey } from './survey.ts';
 import { dangerOf } from './warnings.ts';
 
@@ -15,8 +16,6 @@ import { dangerOf } from './warnings.ts';
 const FAR_FUTURE = '04';
 const SAMPLE_NAMES = 100;
 const ULID_LENGTH = 26;
-/** A month that every time mark covers. */
-const LONG_AGO = '1970-01';
 /** Part of the answer of a member whose disk has no room to list registers. */
 const NO_INDEX = 'cannot write its index of names';
 /** The members make a new mark strict. */
@@ -33,9 +32,7 @@ interface Reader {
  * @throws BadInputError, or the errors of `read` and `list`.
  */
 export async function assertNoRandomIds(rule: Retirement, reader: Reader): Promise<void> {
-  // A mark that comes with its form is the copy of one that exists elsewhere.
-  const isNewMark = rule.kind === 'keep' ? rule.keepMs !== null : rule.kind === 'time' && rule.isStrict === undefined;
-  if (!isNewMark || rule.name.length + 1 + ULID_LENGTH > NAME_BYTES_MAX) return;
+  if (!setsTimeMark(rule) || rule.name.length + 1 + ULID_LENGTH > NAME_BYTES_MAX) return;
   const danger = await dangerIn(rule, reader).catch((error: unknown) => {
     const isDenied = RefusedError.is(error) && error.status === 403;
     const isDiskFull = SteleError.is(error) && error.message.includes(NO_INDEX);

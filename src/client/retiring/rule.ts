@@ -3,6 +3,9 @@ import type { Retirement } from '../../common/contract/retirement.ts';
 import { asSender, parseRetirement, SENDER_LENGTH_MAX } from '../../common/contract/retirement.ts';
 import type { RetireOptions } from '../options.ts';
 
+/** A month that every time mark covers. */
+export const LONG_AGO = '1970-01';
+
 /** A rule of retirement, and the body of the request for it. */
 export interface AskedRule {
   readonly rule: Retirement;
@@ -28,6 +31,11 @@ export function ruleOf(name: string, options: RetireOptions): AskedRule {
   const rule = parseRetirement(name, body);
   if (typeof rule === 'string') throw badInput(rule);
   return { rule, body, by };
+}
+
+/** Returns whether a rule sets or moves a time mark. One that comes with its form only copies a mark from elsewhere. */
+export function setsTimeMark(rule: Retirement): boolean {
+  return rule.kind === 'keep' ? rule.keepMs !== null : rule.kind === 'time' && rule.isStrict === undefined;
 }
 
 /** Returns false for a `Date`, a `Map`, a promise and other objects whose own fields do not show what they hold. */

@@ -1,5 +1,6 @@
 import { type Decided, type Registers, UnknownOutcomeError, WaitTimeoutError } from '../../index.ts';
 import { type BytesClass, bytesAs, classOfBytes } from '../bytes.ts';
+import { isOutageLasting } from '../doubles.ts';
 import { repeated } from '../outages.ts';
 import { snapshotOfResult, whyNeverWritten } from '../results.ts';
 import { type Fingerprints, isBytes } from './fingerprint.ts';
@@ -120,8 +121,9 @@ export class Steps implements Chain {
       opIds.add(opId);
       return this.registers.write(name, value, { opId });
     };
-    const isWanted = (tries: number, error: unknown) =>
-      performance.now() < untilMs || (tries === 1 && UnknownOutcomeError.is(error));
+    // Registers in memory have no other process to store it for, and the tries would keep this one alive.
+    const isInTime = () => performance.now() < untilMs && (isAwaited || !isOutageLasting(this.registers));
+    const isWanted = (tries: number, error: unknown) => isInTime() || (tries === 1 && UnknownOutcomeError.is(error));
     const write = async (value: unknown) => {
       const decided = await repeated(
         () => tryOnce(value),

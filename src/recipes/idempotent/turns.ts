@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import type { Registers } from '../../index.ts';
+import { type Registers, WaitTimeoutError } from '../../index.ts';
 import { untyped } from '../doubles.ts';
 import { fingerprintOfTexts } from './fingerprint.ts';
 import { HeldLease } from './held-lease.ts';
@@ -26,10 +26,22 @@ export interface Turn {
   release(): Promise<void>;
 }
 
-/** Waits until no other call holds a lease on a register, and takes one. Returns undefined once the register is decided. */
-export async function takeTurn(registers: Registers, name: string): Promise<Turn | undefined> {
+/** The limits of the wait for a turn. */
+export interface Wait {
+  readonly signal: AbortSignal | undefined;
+  readonly timeoutMs: number;
+  /** The end of `timeoutMs`, by `performance.now()`. */
+  readonly untilMs: number;
+}
+
+/**
+ * Waits until no other call holds a lease on a register, and takes one. Returns undefined once the register is decided.
+ * @throws WaitTimeoutError, or the reason of the signal.
+ */
+export async function takeTurn(registers: Registers, name: string, wait: Wait): Promise<Turn | undefined> {
   const steps = new Steps(untyped(registers), { name: `${await shortened(name)}.claim`, id: name });
   for (let number = 1; ; number += 1) {
+    wait.signal?.throwIfAborted();
     const [opId, sinceMs] = [crypto.randomUUID(), performance.now()];
     const claim = { type: 'claim', attempt: number, fingerprint: '', ...newLease(LEASE) } as const;
     const step = await steps.note(number, claim, opId).catch((error: unknown) => {
@@ -38,7 +50,7 @@ export async function takeTurn(registers: Registers, name: string): Promise<Turn
     });
     if (step.type !== 'claim') continue;
     if (step.isOurs) return turnOf(steps, step, sinceMs);
-    if (!abandoned.has(step.winner)) await outlast(steps, step, name);
+    if (!abandoned.has(step.winner)) await outlast(steps, step, name, wait);
     if ((await steps.registers.find(name)) !== undefined) return undefined;
   }
 }
@@ -51,13 +63,21 @@ function turnOf(steps: Steps, claim: ClaimStep, sinceMs: number): Turn {
 }
 
 /** Waits until the lease of a claim has ended, or the step after it or the register is decided. */
-async function outlast(steps: Steps, claim: ClaimStep, name: string): Promise<void> {
+async function outlast(steps: Steps, claim: ClaimStep, name: string, wait: Wait): Promise<void> {
   const names = [name, steps.nameOf(claim.number + 1)];
   if ((await steps.find(claim.number + 1)) !== undefined) return;
   for (let leftMs = await leaseLeftMs(steps, claim); leftMs > 0; leftMs = await leaseLeftMs(steps, claim)) {
+    wait.signal?.throwIfAborted();
+    const waitMs = Math.min(leftMs, wait.untilMs - performance.now());
+    if (waitMs <= 0) throw new WaitTimeoutError(name, wait.timeoutMs);
     const ending = new AbortController();
-    const waits = names.map((one) => decidedWithin(steps.registers, one, leftMs, ending.signal));
-    if ((await Promise.race(waits).finally(() => ending.abort())) !== undefined) return;
+    const end = () => {
+      wait.signal?.removeEventListener('abort', end);
+      ending.abort(wait.signal?.reason);
+    };
+    wait.signal?.addEventListener('abort', end);
+    const waits = names.map((one) => decidedWithin(steps.registers, one, waitMs, ending.signal));
+    if ((await Promise.race(waits).finally(end)) !== undefined) return;
   }
 }
 

@@ -1,0 +1,35 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { BadInputError, WaitTimeoutError } from '../../src/index.ts';
+import { withIdempotencyKey } from '../../src/recipes/index.ts';
+import { createMemoryRegisters } from '../../src/testing/index.ts';
+
+const again = async () => 'again';
+
+/** Returns registers on which the handler of the key `a` runs until `finish` is called. */
+async function occupied() {
+  const registers = createMemoryRegisters();
+  onTestFinished(() => registers[Symbol.asyncDispose]());
+  const finish = await new Promise<(result: string) => void>((begin) => {
+    withIdempotencyKey(registers, 'a', () => new Promise<string>(begin)).catch(() => undefined);
+  });
+  return { registers, finish };
+}
+
+test('timeoutMs ends the wait for another call, and calling again gets its result', async () => {
+  const { registers, finish } = await occupied();
+  await expect(withIdempotencyKey(registers, 'a', again, { timeoutMs: 20 })).rejects.toThrow(WaitTimeoutError);
+  finish('first');
+  expect(await withIdempotencyKey(registers, 'a', again)).toBe('first');
+});
+
+test('a signal ends the wait, and no handler starts once it is aborted', async () => {
+  const { registers } = await occupied();
+  const signal = AbortSignal.timeout(50);
+  await expect(withIdempotencyKey(registers, 'a', again, { signal })).rejects.toMatchObject({ name: 'TimeoutError' });
+  await expect(withIdempotencyKey(registers, 'b', again, { signal })).rejects.toBe(signal.reason);
+});
+
+test('an invalid timeoutMs is refused', async () => {
+  const { registers } = await occupied();
+  await expect(withIdempotencyKey(registers, 'b', again, { timeoutMs: Number.NaN })).rejects.toThrow(BadInputError);
+});
