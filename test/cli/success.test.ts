@@ -132,7 +132,7 @@ describe('a time mark', () => {
   });
 
   test('is neither set nor stopped beside the idempotency keys of a scope', async () => {
-    await runIdempotent(registers, { scope: 'pay', keep: '7d', caller: 'ann', key: 'k' }, () => 1);
+    await runIdempotent(registers, { scope: 'pay', keep: '7d', caller: 'ann', key: 'k', payload: 1 }, () => 1);
     for (const flags of ['--keep forever', '--keep forever --dry-run', '--keep 1d --yes'])
       expect(await stele(`retire pay ${flags}`)).toMatchObject({ code: 2, stderr: said('Use the name pay._keys') });
     expect(await stele('retire pay._keys --keep forever')).toMatchObject({ code: 0 });

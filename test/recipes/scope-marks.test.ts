@@ -4,7 +4,7 @@ import { runIdempotent } from '../../src/recipes/index.ts';
 import { createMemoryRegisters } from '../../src/testing/index.ts';
 
 const pay = (registers: RegisterClient) =>
-  runIdempotent(registers, { scope: 'pay', keep: '1d', caller: 'ann', key: 'k' }, () => 'paid');
+  runIdempotent(registers, { scope: 'pay', keep: '1d', caller: 'ann', key: 'k', payload: 1 }, () => 'paid');
 
 test.each([{ keep: 'forever' }, { keep: '1h' }, { before: '2026-01-01' }, { keep: '1h', dryRun: true }])(
   'the mark %j is refused for a scope whose keys it would miss',

@@ -43,6 +43,14 @@ test('the permissions for a prefix do not include retiring, and it can be permit
   expect(await settleRead(admin, 'users.1')).toMatchObject({ value: '{}' });
 });
 
+test('a user that may only retire can set a mark and stop it', async () => {
+  const { stele } = await begin();
+  for (const keep of ['7d', 'forever']) {
+    const result = await stele('scoped', 'retire', 'orders.pay', '--keep', keep, '--yes', '--timeout', '30000');
+    expect(result).toMatchObject({ code: 0 });
+  }
+});
+
 test('an answer cannot pass for a request to retire', async () => {
   const { connect, admin, node } = await begin({});
   const seen: string[] = [];

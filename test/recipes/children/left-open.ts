@@ -6,7 +6,7 @@ import { MemoryCluster } from '../../../src/testing/memory-cluster.ts';
 
 /* A program that has no socket to keep it alive. It must reach its last line, and then end by itself. */
 
-const options = { scope: 's', caller: 'ann', key: 'k', waitMs: 0 };
+const options = { scope: 's', caller: 'ann', key: 'k', payload: 1, waitMs: 0 };
 
 const cluster = new MemoryCluster();
 await cluster.ready;
