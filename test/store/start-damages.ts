@@ -157,14 +157,14 @@ const OF_THE_LOG: readonly StartCheck[] = [
   },
   {
     name: 'a frame of the log that was written behind a commit, where one before it is not whole',
-    without: without('log/verify-log.ts', 'if (bad !== undefined && previous', 'if (false && previous'),
+    without: without('wal/verify-log.ts', 'if (bad !== undefined && previous', 'if (false && previous'),
     damaged: killed(flip(LOG_HEADER_BYTES + 5 * FRAME_BYTES + 2_000)),
     right: 'STELE_STORE_CORRUPT',
   },
   {
     name: "the header's checksum",
     without: without(
-      'log/log-frames.ts',
+      'wal/log-frames.ts',
       'if (!sameSum(stored, sumOf(header, 0, 24, [0, 0], littleEndian)))',
       'if (false)',
     ),
@@ -173,19 +173,19 @@ const OF_THE_LOG: readonly StartCheck[] = [
   },
   {
     name: "the header's magic number: zeros have the right checksum",
-    without: without('log/log-frames.ts', 'if (!littleEndian && magic !== MAGIC + 1) return undefined;', ''),
+    without: without('wal/log-frames.ts', 'if (!littleEndian && magic !== MAGIC + 1) return undefined;', ''),
     damaged: killed((log) => void log.fill(0, 0, LOG_HEADER_BYTES), 0),
     right: 'STELE_STORE_CORRUPT',
   },
   {
     name: 'pages of the log that are not in the file',
-    without: without('log/verify-log.ts', 'if (Buffer.compare(bytesOf(found), bytes) !== 0) return false;', ''),
+    without: without('wal/verify-log.ts', 'if (Buffer.compare(bytesOf(found), bytes) !== 0) return false;', ''),
     damaged: killed(flip(30)),
     right: 'STELE_STORE_CORRUPT',
   },
   {
     name: 'a log that has no commit to compare',
-    without: without('log/verify-log.ts', 'return pages.size > 0;', 'return true;'),
+    without: without('wal/verify-log.ts', 'return pages.size > 0;', 'return true;'),
     damaged: killed((log) => void log.fill(0, 0, 512)),
     right: 'STELE_STORE_CORRUPT',
   },
