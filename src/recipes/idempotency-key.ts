@@ -7,11 +7,9 @@ import type { HeldLease } from './idempotent/held-lease.ts';
 import { LEASE } from './idempotent/options.ts';
 import { type Turn, takeTurn, type Wait } from './idempotent/turns.ts';
 import { tracked } from './in-progress.ts';
-import { afterEffect, mayPass, repeated } from './outages.ts';
+import { afterEffect, mayPass, repeated, TRIES_MAX } from './outages.ts';
 import { sentenceOfLoss, snapshotOfResult, whyNeverWritten } from './results.ts';
 
-/** The tries to write a result that a call waits for. They are few, because calling again is safe. */
-const TRIES_MAX = 3;
 const UNWRITTEN_MAX = 1_000;
 /** The default wait for another call. It outlasts the lease of one that has died. */
 const WAIT_MS = 2 * LEASE.leaseMs;

@@ -3,6 +3,8 @@ import { RefusedError, SteleError, UnknownOutcomeError } from '../index.ts';
 /* Work that has run cannot be taken back, so the write of its result must outlast an outage. */
 
 const RETRY_PAUSE_MS = 250;
+/** The tries of a write that a call of `withIdempotencyKey` waits for. They are few, because calling again is safe. */
+export const TRIES_MAX = 3;
 
 /** Returns whether a call that failed with this error may succeed later. */
 export function mayPass(error: unknown): error is SteleError {
@@ -10,7 +12,7 @@ export function mayPass(error: unknown): error is SteleError {
 }
 
 /**
- * Repeats the write of a result while its error is retryable. Each try must have a new operation id: under an id that is
+ * Repeats a write while its error is retryable. Each try of a result must have a new operation id: under an id that is
  * in doubt, the client reports even a value that is too large as unknown.
  * @param isWanted returns whether to try again, after a number of tries and the error of the last.
  * @param isAwaited returns whether a caller still waits. Otherwise the pauses keep no process alive.

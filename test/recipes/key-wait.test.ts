@@ -33,3 +33,13 @@ test('an invalid timeoutMs is refused', async () => {
   const { registers } = await occupied();
   await expect(withIdempotencyKey(registers, 'b', again, { timeoutMs: Number.NaN })).rejects.toThrow(BadInputError);
 });
+
+test.each([{ outcome: 'refused' }, { outcome: 'unknown', takesEffect: true }] as const)(
+  'a claim that is $outcome once is repeated, and the handler runs',
+  async (fault) => {
+    const registers = createMemoryRegisters();
+    onTestFinished(() => registers[Symbol.asyncDispose]());
+    registers.failNextWrite(fault);
+    expect(await withIdempotencyKey(registers, 'a', again)).toBe('again');
+  },
+);

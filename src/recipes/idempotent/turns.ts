@@ -1,6 +1,7 @@
 import { LRUCache } from 'lru-cache';
 import { type Registers, WaitTimeoutError } from '../../index.ts';
 import { untyped } from '../doubles.ts';
+import { repeated, TRIES_MAX } from '../outages.ts';
 import { fingerprintOfTexts } from './fingerprint.ts';
 import { HeldLease } from './held-lease.ts';
 import { type ClaimStep, leaseLeftMs, newLease } from './lease.ts';
@@ -44,7 +45,8 @@ export async function takeTurn(registers: Registers, name: string, wait: Wait): 
     wait.signal?.throwIfAborted();
     const [opId, sinceMs] = [crypto.randomUUID(), performance.now()];
     const claim = { type: 'claim', attempt: number, fingerprint: '', ...newLease(LEASE) } as const;
-    const step = await steps.note(number, claim, opId).catch((error: unknown) => {
+    const note = () => steps.note(number, claim, opId);
+    const step = await repeated(note, (tries) => tries < TRIES_MAX).catch((error: unknown) => {
       abandoned.set(opId, true);
       throw error;
     });

@@ -10,7 +10,14 @@ interface Intended {
 }
 
 /** Empty this list after a release. */
-export const INTENDED: readonly Intended[] = [];
+export const INTENDED: readonly Intended[] = [
+  {
+    reason: 'withIdempotencyKey writes a claim, which is a third request beside its read and its result.',
+    changelog: '`withIdempotencyKey` writes a claim before its handler runs',
+    figures: /^(open requests|ms of the \w+ round)$/,
+    concerns: ({ workload }) => workload === 'withIdempotencyKey',
+  },
+];
 
 export function intendedFor(program: Program, figure: string): Intended | undefined {
   return INTENDED.find(({ figures, concerns }) => figures.test(figure) && concerns(program));
