@@ -1,4 +1,4 @@
-import { AnswerTooLargeError, RetiredError, UnavailableError } from '../common/contract/errors.ts';
+import { AnswerTooLargeError, RefusedError, RetiredError, UnavailableError } from '../common/contract/errors.ts';
 import type { FrameEntry } from '../common/contract/frame.ts';
 import { OP_ID_HEADER, readyHeaders } from '../common/contract/headers.ts';
 import type { Retirements } from '../common/contract/retirement.ts';
@@ -140,11 +140,11 @@ export class ClientOperations {
   /** See `assertMissesNoKeys`, `assertNoRandomIds` and `requestRetirement`. */
   async retire(asked: AskedRule, call: CallOptions): Promise<RetireOutcome> {
     const { signal, timeoutMs = this.#options.timeoutMs } = call;
-    await this.#assertMissesNoKeys(asked, call);
+    await this.#assertMissesNoKeys(asked, call).catch(refuseUnchecked);
     await assertNoRandomIds(asked.rule, {
       read: (name) => this.read(name, call),
       list: (pattern, range) => this.list(pattern, { ...call, ...range }),
-    });
+    }).catch(refuseUnchecked);
     // If the request fails, this only makes some reads ask the members.
     this.#options.retired.apply([markAt(asked.rule, Date.now())]);
     return await requestRetirement({ ...this.#options, timeoutMs, signal }, asked);
@@ -182,4 +182,10 @@ export function bytesTold(name: string, { outcome, winner, bytes, tooLarge }: An
   const what = isLost ? `Register ${name} was not written: it already has a value` : `Register ${name} has a value`;
   const why = `${what}, which is too large for a reply. ${tooLarge}`;
   throw new AnswerTooLargeError(isLost ? 'lost' : 'decided', winner, why.trim());
+}
+
+/** A check without an answer has started nothing, which callers of `retire` know as a refusal. */
+function refuseUnchecked(error: unknown): never {
+  if (!UnavailableError.is(error)) throw error;
+  throw new RefusedError(503, `Nothing was retired: the rule could not be checked. ${error.message}`, error, true);
 }

@@ -203,7 +203,7 @@ export interface ClientMethods<Input = unknown, Value = unknown> {
    * @throws BadInputError for an invalid name or mark, an unknown option, or `before` or `keep` set to `undefined`;
    * for the first time mark of a name, if it would erase random ids by chance; and for a time mark or `keep` of a scope
    * whose idempotency keys have their mark on `<scope>._keys`.
-   * @throws UnavailableError if the reads and lists for those checks failed. Nothing was retired.
+   * @throws RefusedError with status 503 if those checks got no answer. It is retryable.
    * @throws RefusedError if this call retired nothing: NATS does not permit it (403), the mark is in the future (400),
    * or the limit of rules is reached (413).
    * @throws UnknownOutcomeError if there was no certain answer. Call it again.

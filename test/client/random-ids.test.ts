@@ -63,3 +63,13 @@ test('a user that may retire but not list sets a mark', async () => {
   const retirer = createRegisters(nats, { timeoutMs: 30_000, tryTimeoutMs: 10_000 });
   expect(await retirer.retire('pay', { keep: '7d' })).toEqual({ isNew: true });
 });
+
+test('a mark whose check gets no answer is refused, and can be asked for again', async () => {
+  const server = await startNatsServer();
+  undoAfterFile.add(() => server.stop());
+  const nats = await connectTo(server.url);
+  const [, asked] = ['register.>', '$RETIRE.>'].map((subject) => nats.subscribe(subject));
+  const retiring = createRegisters(nats, { timeoutMs: 200 }).retire('pay', { keep: '7d' });
+  await expect(retiring).rejects.toMatchObject({ code: 'STELE_REFUSED', status: 503, isRetryable: true });
+  expect(asked?.getReceived()).toBe(0);
+});
