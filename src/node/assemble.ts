@@ -21,7 +21,6 @@ import { hasAllRules } from './follow/all-rules.ts';
 import { asSteleError } from './member.ts';
 import { connectionClosed, problemWithEcho, problemWithLasting } from './nats/connection.ts';
 import { createPassOn } from './nats/pass-on.ts';
-import { HeldWrites } from './nats/service/held-writes.ts';
 import type { Garbage } from './nats/transport.ts';
 import type { MemberMetrics } from './observe/metrics.ts';
 import { Tracer } from './observe/tracer.ts';
@@ -144,14 +143,12 @@ export async function assemble(
   const withdraw = (isWithdrawn: boolean): void => subscriptions.set('isWithdrawn', isWithdrawn);
   const ports = { store, clock, random: machine.random, wallClock: machine.wallClock, tracing: tracer, ...ofRole };
   const isStreamMissing = (): boolean => stream.isMissing();
-  const forStatus = { isStreamMissing, heldWrites: () => heldWrites.waiting };
   const ofRoster = {
     onLearner: (learner: LearnerStatus): void => roster.onLearner(learner),
     absent: (heard: readonly LearnerStatus[]) => roster.absent(heard),
   };
-  const lasting = { newTransport, takeRegionWrites, withdraw, ...forStatus, ...ofRoster, ...ports };
+  const lasting = { newTransport, takeRegionWrites, withdraw, isStreamMissing, ...ofRoster, ...ports };
   const member: Epochs = new Epochs(settings, lasting);
-  const heldWrites: HeldWrites = new HeldWrites({ member, settings, onFailure });
   const wiring = { member, nats, store, clock, settings, isObserver, endings, onFailure, onBroken };
   const erasedInStream = () => stream.erasedEntries();
   const { reusableBytes, schema } = machine;
@@ -179,7 +176,7 @@ export async function assemble(
   reportMissingLog(wiring, machine.missingLog);
   if (machine.recordPlacement !== undefined) recordPlacement(wiring, machine.recordPlacement);
   roster.start(savedRoster);
-  const service = await wireService(wiring, { group, tracer, metrics, queueCheck, queueWeight, heldWrites, roster });
+  const service = await wireService(wiring, { group, tracer, metrics, queueCheck, queueWeight, roster });
   const { subscriptions } = service;
   let isOpen = false;
   member.listeners.on('state', ({ state }) => {

@@ -1,5 +1,5 @@
 import { type Actor, createActor } from 'xstate';
-import type { Amount, ListRequest, ListResult, ReadResult, Refused, WriteResult } from '../common/contract/outcomes.ts';
+import type { ListRequest, ListResult, ReadResult, Refused, WriteResult } from '../common/contract/outcomes.ts';
 import type { RetireRequest, RetireResult } from '../common/contract/retirement.ts';
 import { runbookOf, type Topic } from '../common/contract/runbook.ts';
 import type { AbsentStore, LearnerStatus, MemberStatus } from '../common/contract/status.ts';
@@ -22,15 +22,13 @@ export interface LastingPorts extends Omit<Ports, 'transport'> {
   readonly isStreamMissing?: () => boolean;
   /** Returns the learners and observers that are down, for the status. */
   readonly absent?: (heard: readonly LearnerStatus[]) => readonly AbsentStore[];
-  /** Returns the writes that wait to be begun, which count as pending. */
-  readonly heldWrites?: () => Amount;
 }
 
 const BETWEEN_EPOCHS: Refused = {
   outcome: 'refused',
   code: 503,
   error:
-    'The members of this cluster are changing, and that takes longer than it should. Nothing was started: send it again.',
+    'This member has stopped, or a change of members takes longer than it should. Nothing was started: send it again.',
 };
 
 interface WaitingRequest {
@@ -76,32 +74,21 @@ export class Epochs {
   }
 
   /** Writes a register: see `Requests.write`. */
-  write(name: string, proposal: Proposal, done: (result: WriteResult) => void): void {
-    if (this.#waiting !== undefined) {
-      this.#wait({ start: () => this.write(name, proposal, done), giveUp: () => done(BETWEEN_EPOCHS) });
-      return;
-    }
-    this.#member.requests.write(name, proposal, (result) => {
+  write(name: string, proposal: Proposal, done: (result: WriteResult) => void, isPatient?: boolean): void {
+    const settle = (result?: WriteResult, isUnstarted?: boolean) => {
       if (result !== undefined) return done(result);
-      // The write may have been proposed in the previous epoch, so a refusal in the next one means `unknown`.
-      const settle = (later: WriteResult) => done(later.outcome === 'refused' ? { outcome: 'unknown' } : later);
-      this.#wait({ start: () => this.write(name, proposal, settle), giveUp: () => done({ outcome: 'unknown' }) });
-    });
+      // If the write was proposed in the previous epoch, a refusal in the next one means `unknown`.
+      const inDoubt = (later: WriteResult) => done(later.outcome === 'refused' ? { outcome: 'unknown' } : later);
+      const next = isUnstarted ? done : inDoubt;
+      this.#wait({ start: () => this.write(name, proposal, next, isPatient), giveUp: () => next(BETWEEN_EPOCHS) });
+    };
+    if (this.#waiting === undefined) this.#member.requests.write(name, proposal, settle, isPatient);
+    else settle(undefined, true);
   }
 
   /** See `MemberApi`. */
-  knows(name: string): boolean {
-    return this.#waiting === undefined && this.#member.requests.knows(name);
-  }
-
-  /** See `MemberApi`. */
-  windowScale(): number {
-    return this.#waiting === undefined ? this.#member.requests.windowScale() : 1;
-  }
-
-  /** See `MemberApi`. */
-  begun(): Amount {
-    return this.#member.requests.pending;
+  get isQueueing(): boolean {
+    return this.#member.requests.isQueueing;
   }
 
   /** Reads a register: see `Requests.read`. */
@@ -141,15 +128,13 @@ export class Epochs {
 
   status(): MemberStatus {
     const own = this.#member.status();
-    const pending = own.pending + (this.#ports.heldWrites?.().count ?? 0);
     const absent = this.#ports.absent?.(own.learners ?? []) ?? [];
-    const status = { ...own, pending, ...(absent.length > 0 && { absent }) };
+    const status = { ...own, ...(absent.length > 0 && { absent }) };
     return this.#ports.isStreamMissing?.() ? { ...status, streamMissing: true } : status;
   }
 
   load(): Load {
-    const load = this.#member.load();
-    return { ...load, pendingBytes: load.pendingBytes + (this.#ports.heldWrites?.().bytes ?? 0) };
+    return this.#member.load();
   }
 
   /**
@@ -218,7 +203,7 @@ export class Epochs {
   }
 
   #newMember(before?: Member): Member {
-    const { newTransport, isStreamMissing: _, heldWrites: __, absent: ___, ...lasting } = this.#ports;
+    const { newTransport, isStreamMissing: _, absent: __, ...lasting } = this.#ports;
     const ports = { ...lasting, transport: newTransport() };
     return new Member(this.#settings, ports, this.#rules, this.listeners, before);
   }

@@ -181,7 +181,7 @@ describe('an overloaded member', () => {
     await settled();
     await clock.pass(operationTimeoutMs);
     expect([old, guessed]).toMatchObject([[{ outcome: 'won' }], []]);
-    await clock.pass(operationTimeoutMs + 20);
+    await clock.pass(20);
     await accept();
     await settled();
     await accept();

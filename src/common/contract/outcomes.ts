@@ -73,23 +73,14 @@ export interface Answered {
  * it answers, the outcome counts as unknown.
  */
 export interface MemberApi {
-  write(name: string, proposal: Proposal, done: (result: WriteResult) => void): void;
+  /** @param isPatient whether nobody waits for the answer, so that the write is not refused for the time that it has waited. */
+  write(name: string, proposal: Proposal, done: (result: WriteResult) => void, isPatient?: boolean): void;
   read(name: string, done: (result: ReadResult) => void): void;
   /** Rejects only if the member cannot go on. */
   list(request: ListRequest): Promise<ListResult>;
   status(): MemberStatus;
-  /** Returns whether a write of this register adds no work: it seems to be decided, or is under way. */
-  knows?(name: string): boolean;
-  /** Returns how many times more writes than usual must be under way to keep the member busy; infinite in an outage. */
-  windowScale?(): number;
-  /** Returns the operations that it has begun. */
-  begun?(): Amount;
-}
-
-/** Some operations, and the size of their values. */
-export interface Amount {
-  readonly count: number;
-  readonly bytes: number;
+  /** Whether a new write would only be put into the member's queue. */
+  readonly isQueueing?: boolean;
 }
 
 export function refused(code: number, error: string): Refused {

@@ -10,8 +10,8 @@ import { refusedAsRetired } from '../../common/contract/retirement.ts';
 import type { Decision, Proposal } from '../../protocol/register.ts';
 import type { MemberContext } from './context.ts';
 import type { DecisionCache } from './decision-cache.ts';
-import { Backlog } from './flow/backlog.ts';
 import type { Messenger } from './messenger.ts';
+import { Admission, type Turn } from './overload/admission.ts';
 import type { TaskResult } from './proposer/task.ts';
 import type { Tasks } from './proposer/tasks.ts';
 import type { QuorumReader } from './reader/reader.ts';
@@ -25,23 +25,28 @@ interface Surroundings {
   readonly readiness?: { readonly lacksRules: boolean };
 }
 
-type OnWritten = (result: WriteResult | undefined) => void;
-type Room = Pick<Backlog, 'hasRoom'>;
+/**
+ * Gets undefined if the epoch ends first.
+ * @param isUnstarted whether nothing of such a write was proposed.
+ */
+type OnWritten = (result: WriteResult | undefined, isUnstarted?: boolean) => void;
+type OnRead = (result: ReadResult | undefined) => void;
 
-const ALWAYS_ROOM: Room = { hasRoom: () => true };
-/** A retry adds no work, but holds its value in memory. So it may exceed the limits on pending requests by this factor. */
-const RETRY_ALLOWANCE = 2;
-/** The time after a refusal for which the member counts as overloaded. */
-const OVERLOADED_MS = 5_000;
+interface PendingWrite {
+  readonly name: string;
+  readonly proposal: Proposal;
+  readonly done: OnWritten;
+  /** Whether it begins once it has waited for too long, where others are refused. Its sender bounds such writes. */
+  readonly isPatient: boolean;
+  lookUps: number;
+}
+
 /** The reads for one write. On a slow disk, a commit with a checkpoint can outlast the first. */
 const LOOK_UPS_MAX = 2;
-/** The usual window of writes is enough up to this round trip, and up to this time of a commit, which load inflates. */
-const WINDOW_ROUND_TRIP_MS = 40;
-const WINDOW_COMMIT_MS = 125;
 
 /**
  * Handles the requests of clients. Answers those with a known decision, refuses those that may not start,
- * and passes the rest to the proposer and the reader.
+ * and passes the rest to the proposer and the reader, each in its turn: see `Admission`.
  */
 export class Requests {
   readonly #context: MemberContext;
@@ -49,16 +54,7 @@ export class Requests {
   readonly #tasks: Tasks;
   readonly #reader: QuorumReader;
   readonly #decisions: DecisionCache;
-  /** The pending requests, and the size of their values. */
-  readonly pending = { count: 0, bytes: 0 };
-  readonly #writes: Backlog;
-  readonly #reads: Backlog;
-  /** The number of writes that have waited for a decision, and got it. */
-  #decided = 0;
-  /** When `windowScale` last saw that number change. */
-  #progress = { decided: 0, atMs: Number.NEGATIVE_INFINITY };
-  /** When a write was last refused for overload. */
-  #refusedMs: number | undefined;
+  readonly #admission: Admission;
   /** How often a request was answered from memory, and how often not. */
   readonly recalls = { hit: 0, miss: 0 };
   #takenBytes = 0;
@@ -75,17 +71,31 @@ export class Requests {
     this.#tasks = tasks;
     this.#reader = reader;
     this.#decisions = decisions;
-    this.#writes = new Backlog(context.clock, () => context.timeouts.backlogMs);
-    this.#reads = new Backlog(context.clock, () => context.timeouts.backlogMs);
+    this.#admission = new Admission(context, around.peers);
+  }
+
+  /** The requests that wait or are under way, and the size of their values. */
+  get pending(): Readonly<Admission['pending']> {
+    return this.#admission.pending;
   }
 
   /**
    * Writes a register. The name and the proposal must be valid. See `WriteResult` for the outcomes.
-   * @param done called once, immediately if the outcome is known. Gets undefined if the epoch ends first.
+   * @param done called once, immediately if the outcome is known.
+   * @param isPatient see `MemberApi.write`.
    */
-  write(name: string, proposal: Proposal, done: OnWritten): void {
+  write(name: string, proposal: Proposal, done: OnWritten, isPatient = false): void {
     this.#takenBytes += proposal.value.length;
-    this.#write(name, proposal, done, this.#writes);
+    this.#write({ name, proposal, done, isPatient, lookUps: LOOK_UPS_MAX }, 'new');
+  }
+
+  /**
+   * Like `write`, for a write that another member has passed on. It has had its turn in the queue of that member, which
+   * would not wait for another, but add rounds of its own to the load.
+   */
+  writePassed(name: string, proposal: Proposal, done: OnWritten): void {
+    if (this.#admission.isFull(true)) done(this.#admission.overloaded);
+    else this.#write({ name, proposal, done, isPatient: false, lookUps: 0 }, 'due');
   }
 
   /** The operations so far, and the size of the values that clients have sent. */
@@ -93,86 +103,90 @@ export class Requests {
     return { operations: this.recalls.hit + this.recalls.miss, bytes: this.#takenBytes };
   }
 
-  /** Like `write`, for a write that another member has passed on. That member has checked that it can finish in time. */
-  writePassed(name: string, proposal: Proposal, done: OnWritten): void {
-    this.#write(name, proposal, done, ALWAYS_ROOM);
+  /** Whether a new write would have to wait. */
+  get isQueueing(): boolean {
+    return !this.#admission.writes.hasRoom;
   }
 
-  #write(name: string, proposal: Proposal, done: OnWritten, room: Room, lookUps = LOOK_UPS_MAX): void {
+  #write(write: PendingWrite, turn: Turn): void {
+    const { name, proposal, done } = write;
     if (this.#context.life.hasMoved) {
-      done(undefined);
+      done(undefined, true);
       return;
     }
+    const answer = this.#ifNotServing() ?? this.#ifRetired(name) ?? this.#knownOutcome(name, proposal, turn);
+    if (answer === undefined) this.#admitWrite(write, turn);
+    else done(answer);
+  }
+
+  #admitWrite(write: PendingWrite, turn: Turn): void {
+    const admission = this.#admission;
+    const { writes } = admission;
+    const isRetry = this.#tasks.has(write.name);
+    const isFull = turn === 'new' && admission.isFull(isRetry);
+    const hasTurn = turn === 'new' ? writes.hasRoom : turn === 'due' || write.isPatient;
+    if (!isFull && (isRetry || hasTurn)) this.#beginWrite(write, isRetry);
+    else if (this.#shouldLookUp(write)) this.#lookUp(write, turn);
+    else if (isFull) write.done(admission.overloaded);
+    else if (turn === 'late') write.done(admission.tooLate(writes));
+    else admission.wait(writes, write.proposal.value.length, (next) => this.#write(write, next));
+  }
+
+  /** @param isRetry whether the register is under way, so that the write only joins its task. */
+  #beginWrite({ name, proposal, done, isPatient }: PendingWrite, isRetry: boolean): void {
     const bytes = proposal.value.length;
-    const answer = this.#ifNotServing() ?? this.#ifRetired(name) ?? this.#knownOutcome(name, proposal);
-    if (answer !== undefined) {
-      done(answer);
-      return;
-    }
-    const busy = this.#tasks.has(name) ? this.#ifBusy(ALWAYS_ROOM, RETRY_ALLOWANCE) : this.#ifBusy(room);
-    if (busy !== undefined) this.#refusedMs = this.#context.clock.now();
-    if (lookUps > 0 && this.#shouldLookUp(name)) {
-      this.#read(name, bytes, (result) => {
-        if (result === undefined) done(result);
-        else if (result.outcome === 'decided') done(this.#outcomeOf(name, proposal, result.decision));
-        else this.#write(name, proposal, done, room, result.outcome === 'unavailable' ? lookUps - 1 : 0);
-      });
-      return;
-    }
-    if (busy !== undefined) {
-      done(busy);
-      return;
-    }
-    this.pending.count += 1;
-    this.pending.bytes += bytes;
-    this.#writes.begin();
-    const decidedBefore = this.#decided;
-    this.#tasks.write(name, proposal, (result) => {
-      this.#writes.end(result.type === 'decided');
-      this.#finish(bytes);
-      if (result.type === 'moved') return done(undefined);
-      if (result.type !== 'decided')
-        return done(this.#resultWithoutDecision(name, result, room === ALWAYS_ROOM, decidedBefore));
-      this.#decided += 1;
+    const settle = (result: TaskResult) => {
+      this.#admission.release(bytes);
+      if (result.type === 'moved') return done(undefined, !result.isProposed);
+      if (result.type !== 'decided') return done(this.#resultWithoutDecision(name, result, isPatient));
       const answer = this.#outcomeOf(name, proposal, result.decision);
       if (answer.outcome === 'lost') this.#decisions.add(name, result.decision);
       done(answer);
-    });
+    };
+    this.#admission.hold(bytes);
+    this.#tasks.write(name, proposal, settle, isRetry ? undefined : this.#admission.writes.begin(bytes));
   }
 
-  /**
-   * Under overload, the write of a decided register is answered by a read, which does not wait behind other writes. A retry
-   * joins its proposal instead, if that is under way: a task without waiters would begin no further round.
-   */
-  #shouldLookUp(name: string): boolean {
-    if (this.#refusedMs === undefined || this.#tasks.hasProposed(name)) return false;
-    const { clock, store } = this.#context;
-    const isOverloaded = clock.now() - this.#refusedMs < OVERLOADED_MS;
-    return isOverloaded && store.seemsDecided?.(name) === true && !this.#ifBusy(this.#reads, RETRY_ALLOWANCE);
+  /** The write of a decided register is answered by a read, which does not wait behind other writes. */
+  #shouldLookUp({ name, lookUps }: PendingWrite): boolean {
+    const isDecided = lookUps > 0 && this.#context.store.seemsDecided?.(name) === true;
+    return isDecided && this.#admission.reads.hasRoom && !this.#admission.isFull(true);
+  }
+
+  #lookUp(write: PendingWrite, turn: Turn): void {
+    const { name, proposal, done } = write;
+    this.#beginRead(name, proposal.value.length, (result) => {
+      if (result?.outcome === 'decided') return done(this.#outcomeOf(name, proposal, result.decision));
+      write.lookUps = result?.outcome === 'unavailable' ? write.lookUps - 1 : 0;
+      this.#write(write, turn);
+    });
   }
 
   /**
    * Reads a register. The name must be valid. See `ReadResult` for the outcomes.
    * @param done called once, immediately if the outcome is known. Gets undefined if the epoch ends first.
    */
-  read(name: string, done: (result: ReadResult | undefined) => void): void {
+  read(name: string, done: OnRead, turn: Turn = 'new'): void {
     if (this.#context.life.hasMoved) {
       done(undefined);
       return;
     }
-    const answer = this.#ifNotServing() ?? this.#ifRetired(name) ?? this.#knownRead(name) ?? this.#ifBusy(this.#reads);
-    if (answer === undefined) this.#read(name, 0, done);
-    else done(answer);
+    const admission = this.#admission;
+    const answer = this.#ifNotServing() ?? this.#ifRetired(name) ?? this.#knownRead(name, turn);
+    if (answer !== undefined) done(answer);
+    else if (turn === 'late') done(admission.tooLate(admission.reads));
+    else if (turn === 'new' && admission.isFull()) done(admission.overloaded);
+    else if (turn === 'due' || admission.reads.hasRoom) this.#beginRead(name, 0, done);
+    else admission.wait(admission.reads, 0, (next) => this.read(name, done, next));
   }
 
   /** @param bytes the memory that the request holds. */
-  #read(name: string, bytes: number, done: (result: ReadResult | undefined) => void): void {
-    this.pending.count += 1;
-    this.pending.bytes += bytes;
-    this.#reads.begin();
+  #beginRead(name: string, bytes: number, done: OnRead): void {
+    this.#admission.hold(bytes);
+    const end = this.#admission.reads.begin(0);
     this.#reader.read(name, (result) => {
-      this.#reads.end(result?.outcome === 'decided' || result?.outcome === 'empty');
-      this.#finish(bytes);
+      end(result?.outcome === 'decided' || result?.outcome === 'empty');
+      this.#admission.release(bytes);
       if (result?.outcome === 'decided') this.#decisions.offer(name, result.decision);
       const isSlow =
         result?.outcome === 'unavailable' && result.heldBytes === undefined && this.#around.peers.hearsMajority;
@@ -180,46 +194,16 @@ export class Requests {
     });
   }
 
-  /** Returns whether a write of this register adds no work: it seems to be decided, or is under way. */
-  knows(name: string): boolean {
-    const { store } = this.#context;
-    if (this.#tasks.has(name) || this.#decisions.get(name) !== undefined) return true;
-    return store.seemsDecided?.(name) ?? store.recall(name) !== undefined;
-  }
-
-  /**
-   * Returns how many times more writes than usual must be under way to keep this member busy: they take longer between
-   * regions and on a slow disk. In an outage nothing is gained by waiting, and a refusal would name the wrong cause.
-   */
-  windowScale(): number {
-    const { life, distance, disk, clock, timeouts } = this.#context;
-    const { peers } = this.#around;
-    if (this.#progress.decided !== this.#decided) this.#progress = { decided: this.#decided, atMs: clock.now() };
-    const isStuck = peers.isStalled && clock.now() - this.#progress.atMs > 2 * timeouts.phaseMs;
-    if (life.state !== 'serving' || !peers.hearsMajority || isStuck) return Number.POSITIVE_INFINITY;
-    return Math.max(1, distance.far.toMajorityMs / WINDOW_ROUND_TRIP_MS, disk.speed.slowMs / WINDOW_COMMIT_MS);
-  }
-
-  /** Returns why no read may start now; undefined if it may. */
+  /** Returns why no list or rule may start now; undefined if it may. Those do not wait in a queue. */
   refusalOfRead(): Refused | undefined {
-    return this.#ifNotServing() ?? this.#ifBusy(this.#reads);
+    const admission = this.#admission;
+    return this.#ifNotServing() ?? (admission.reads.isFlood || admission.isFull() ? admission.overloaded : undefined);
   }
 
   /** Refuses new requests, and lets the member stop once none is pending. */
   drain(): void {
     this.#context.life.send({ type: 'DRAIN' });
-    this.#endIfDrained();
-  }
-
-  #finish(bytes: number): void {
-    this.pending.count -= 1;
-    this.pending.bytes -= bytes;
-    this.#endIfDrained();
-  }
-
-  #endIfDrained(): void {
-    const { life } = this.#context;
-    if (life.state === 'draining' && this.pending.count === 0) life.send({ type: 'DRAINED' });
+    this.#admission.endIfDrained();
   }
 
   #ifNotServing(): Refused | undefined {
@@ -246,27 +230,17 @@ export class Requests {
     return undefined;
   }
 
-  #ifBusy(backlog: Room, allowance = 1): Refused | undefined {
-    const { pendingOperationsMax, pendingBytesMax } = this.#context.settings;
-    const { count, bytes } = this.pending;
-    const hasRoom =
-      count < allowance * pendingOperationsMax && bytes < allowance * pendingBytesMax && backlog.hasRoom();
-    if (hasRoom) return undefined;
-    const { self } = this.#context;
-    return refused(429, `Member ${self} is overloaded. Nothing was started: send it again after a pause.`);
-  }
-
   #ifRetired(name: string): Refused | undefined {
     return this.#context.store.retired.covers(name) ? refusedAsRetired(name) : undefined;
   }
 
-  #knownRead(name: string): ReadResult | undefined {
-    const decision = this.#knownDecision(name);
+  #knownRead(name: string, turn: Turn): ReadResult | undefined {
+    const decision = this.#knownDecision(name, turn);
     return decision && { outcome: 'decided', decision };
   }
 
-  #knownOutcome(name: string, proposal: Proposal): WriteResult | undefined {
-    const decision = this.#knownDecision(name);
+  #knownOutcome(name: string, proposal: Proposal, turn: Turn): WriteResult | undefined {
+    const decision = this.#knownDecision(name, turn);
     return decision && this.#outcomeOf(name, proposal, decision);
   }
 
@@ -281,29 +255,21 @@ export class Requests {
   #resultWithoutDecision(
     name: string,
     result: Exclude<TaskResult, { type: 'decided' | 'moved' }>,
-    isPassed: boolean,
-    decidedBefore: number,
+    isPatient: boolean,
   ): WriteResult {
-    const { self, rules } = this.#context;
-    const { hearsMajority, isStalled } = this.#around.peers;
-    const unknown: WriteResult = hearsMajority ? SLOW_WRITE : { outcome: 'unknown' };
-    if (result.type === 'empty' || rules.outcomeOnTimeout(result.isProposed) === 'unknown') return unknown;
+    if (result.type === 'empty' || this.#context.rules.outcomeOnTimeout(result.isProposed) === 'unknown') {
+      return this.#around.peers.hearsMajority ? SLOW_WRITE : { outcome: 'unknown' };
+    }
     if (result.type === 'retired') return refusedAsRetired(name);
-    // The write waited behind others that got no votes. The cause is the same, and is not overload. A forwarder,
-    // however, must be told that nothing is in flight. Slow disks delay sentinels too, but writes are still decided.
-    if (!isPassed && (!hearsMajority || (isStalled && this.#decided === decidedBefore))) return unknown;
-    this.#refusedMs = this.#context.clock.now();
-    return refused(
-      429,
-      `Member ${self} is overloaded, and could not begin the write in time. Nothing was started: send it again after a pause.`,
-    );
+    // Its sender would take a 503 for the end of this member.
+    return isPatient ? this.#admission.overloaded : this.#admission.tooLate(this.#admission.writes);
   }
 
   /** Returns the decision if this member has it in memory. */
-  #knownDecision(name: string): Decision | undefined {
+  #knownDecision(name: string, turn: Turn): Decision | undefined {
     const kept = this.#decisions.get(name);
     const known = kept ?? this.#context.store.recall(name);
-    this.recalls[known === undefined ? 'miss' : 'hit'] += 1;
+    if (turn === 'new') this.recalls[known === undefined ? 'miss' : 'hit'] += 1;
     if (kept === undefined && known !== undefined) this.#decisions.offer(name, known);
     return known;
   }

@@ -6,7 +6,6 @@ import { sharedNow } from '../../common/formats/trace.ts';
 import { VERSION } from '../../common/version.ts';
 import type { QueueCheck } from '../nats/queue-check.ts';
 import type { QueueWeight } from '../nats/queue-weight.ts';
-import type { HeldWrites } from '../nats/service/held-writes.ts';
 import { KeptService } from '../nats/service/kept-service.ts';
 import { doubtingRefusals } from '../nats/service/refusal-in-doubt.ts';
 import { serveChanges, serveRetiring, serveTrace } from '../nats/tools.ts';
@@ -22,7 +21,6 @@ interface ServiceParts {
   readonly metrics: MemberMetrics;
   readonly queueCheck: QueueCheck;
   readonly queueWeight: QueueWeight;
-  readonly heldWrites: HeldWrites;
   readonly roster: RosterKeeper;
 }
 
@@ -37,7 +35,7 @@ export interface WiredService {
 
 export async function wireService(
   { member, nats, store, clock, settings, isObserver, endings, onFailure }: Wiring,
-  { group, tracer, metrics, queueCheck, queueWeight, heldWrites, roster }: ServiceParts,
+  { group, tracer, metrics, queueCheck, queueWeight, roster }: ServiceParts,
 ): Promise<WiredService> {
   const { connection, prefix } = nats;
   const tools = { connection, subjects: subjectsOf(prefix), queueWeight, group, onFailure };
@@ -51,7 +49,6 @@ export async function wireService(
     isObserver,
     settings,
     queueWeight,
-    heldWrites,
     hasDuplicates: () => queueCheck.hasDuplicates,
     newOpId: createOpIds(),
     version: VERSION,

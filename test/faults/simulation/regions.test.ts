@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
+import { sample } from '../../support/long.ts';
 import type { WriteCall } from './history/history.ts';
 import { drawOptions, inRegions, type Options } from './options.ts';
 import { explain } from './report.ts';
@@ -115,10 +116,9 @@ test('writes of one register from all regions at once take no round with both ph
   });
 });
 
-test.each([
-  [1_500, 1_200],
-  [2_500, 200],
-])('when %i writes a second overload the links, %i still win in the last two seconds', async (perSecond, wonMin) => {
+const RATES = [1_500, 2_400, 2_480, 2_500, 2_520, 2_600];
+
+test.each(sample(RATES, 2))('when %i writes a second overload the links, 600 a second still win', async (perSecond) => {
   const won = await measure(REGIONS, async (scene) => {
     await scene.pass(1_000);
     for (const { address } of scene.world.hosts) scene.world.network.links.limit(address, 2);
@@ -130,7 +130,7 @@ test.each([
     await scene.finish(...writes);
     return (await Promise.all(writes.slice(-2 * perSecond))).filter(({ outcome }) => outcome === 'won').length;
   });
-  expect(won).toBeGreaterThan(wonMin);
+  expect(won).toBeGreaterThan(1_200);
 });
 
 describe('the regions of the majority go on within three seconds', () => {

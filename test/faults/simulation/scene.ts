@@ -278,7 +278,8 @@ export class Scene {
     }
   }
 
+  /** The time that SERVICE.md tells a client to wait. */
   get #patienceMs(): number {
-    return this.world.options.settings.operationTimeoutMs + 500;
+    return 4 * this.world.options.settings.operationTimeoutMs;
   }
 }

@@ -1,9 +1,8 @@
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { WriteResult } from '../../../src/common/contract/outcomes.ts';
 import type { Announcing } from '../../../src/common/ports.ts';
 import { problemOf } from '../../../src/node/nats/service/problems.ts';
 import { DecisionCache } from '../../../src/node/roles/decision-cache.ts';
-import { Backlog } from '../../../src/node/roles/flow/backlog.ts';
 import type { TaskResult } from '../../../src/node/roles/proposer/task.ts';
 import type { Tasks } from '../../../src/node/roles/proposer/tasks.ts';
 import type { QuorumReader } from '../../../src/node/roles/reader/reader.ts';
@@ -18,10 +17,12 @@ const RETIRED = { outcome: 'refused', code: 410 };
 /** The requests of a member, whose tasks all end with one result. */
 function world(result: TaskResult, hearsMajority = true, isStalled = false, announcer?: Announcing) {
   const { context, store } = contextOf({ ports: { announcer } });
-  const tasks: Pick<Tasks, 'has' | 'hasProposed' | 'write'> = {
+  const tasks: Pick<Tasks, 'has' | 'write'> = {
     has: () => false,
-    hasProposed: () => false,
-    write: (_, __, settle) => settle(result),
+    write: (_, __, settle, onOver) => {
+      onOver?.(result.type === 'decided');
+      settle(result);
+    },
   };
   const around = { prefix: { clash: null }, peers: { hearsMajority, isStalled } };
   const reader: Pick<QuorumReader, 'read'> = { read: (_, done) => done({ outcome: 'decided', decision: DECISION }) };
@@ -55,50 +56,36 @@ test('a retired name is refused even if its decision is in memory', async () => 
   expect([await write(), await read()]).toMatchObject([RETIRED, RETIRED]);
 });
 
-test('a passed write is not refused for a queue that persists, as the write of a client is', async () => {
-  const { requests, write } = world({ type: 'decided', decision: DECISION });
-  const hasRoom = vi.spyOn(Backlog.prototype, 'hasRoom').mockReturnValue(false);
-  onTestFinished(() => hasRoom.mockRestore());
-  expect(await write()).toMatchObject({ code: 429 });
-  expect(await new Promise((done) => requests.writePassed('a', proposal('v'), done))).toMatchObject({ outcome: 'won' });
-});
-
-test.each([
-  [false, 'won'],
-  [true, 'unknown'],
-])('under overload a retry is looked up, unless its proposal is under way: %s', async (hasProposed, outcome) => {
-  const { store, tasks, write } = world({ type: 'timeout', isProposed: false });
-  expect(await write()).toMatchObject({ code: 429 });
-  Object.assign(store, { seemsDecided: () => true });
-  tasks.has = () => true;
-  tasks.hasProposed = () => hasProposed;
-  tasks.write = (_, __, settle) => settle({ type: 'timeout', isProposed: true });
-  expect(await write()).toMatchObject({ outcome });
-});
-
 describe('a write without a decision', () => {
   test.each(['timeout', 'retired'] as const)('is never refused once it was proposed (%s)', async (type) => {
     expect(await world({ type, isProposed: true }).write()).toEqual({ outcome: 'unknown' });
   });
 
-  test('is refused if it never was, unless the cause is a missing majority', async () => {
+  test('is refused if it never was', async () => {
     expect(await world({ type: 'retired', isProposed: false }).write()).toMatchObject(RETIRED);
     expect(await world({ type: 'timeout', isProposed: false }).write()).toMatchObject({ code: 429 });
-    expect(await world({ type: 'timeout', isProposed: false }, false).write()).toEqual({ outcome: 'unknown' });
   });
 
-  test('is not blamed on overload while it waits behind writes that get no votes', async () => {
-    expect(await world({ type: 'timeout', isProposed: false }, true, true).write()).toEqual({ outcome: 'unknown' });
+  test.each([
+    ['no majority is heard', false, false],
+    ['it waits behind writes that get no votes', true, true],
+  ])('is not blamed on overload while %s', async (_, hearsMajority, isStalled) => {
+    const { requests, write } = world({ type: 'timeout', isProposed: false }, hearsMajority, isStalled);
+    expect(await write()).toMatchObject({ code: 503, error: expect.stringContaining('no majority') });
+    expect(await new Promise((done) => requests.write('a', proposal('v'), done, true))).toMatchObject({ code: 429 });
   });
 
-  test('is refused if others were decided while it waited, however slow the answers are', async () => {
-    const { tasks, write } = world({ type: 'empty' }, true, true);
-    const waiting: ((result: TaskResult) => void)[] = [];
-    tasks.write = (_, __, settle) => void waiting.push(settle);
-    const writes = [write(), write()];
-    waiting[0]?.({ type: 'decided', decision: DECISION });
-    waiting[1]?.({ type: 'timeout', isProposed: false });
-    expect(await Promise.all(writes)).toMatchObject([{ outcome: 'won' }, { code: 429 }]);
+  test('is blamed on overload if others were decided while it waited, however slow the answers are', async () => {
+    const { tasks, write } = world({ type: 'decided', decision: DECISION }, true, true);
+    expect(await write()).toMatchObject({ outcome: 'won' });
+    tasks.write = (_, __, settle) => settle({ type: 'timeout', isProposed: false });
+    expect(await write()).toMatchObject({ code: 429 });
+  });
+
+  test.each([true, false])('goes to the next epoch, which learns whether it was proposed: %s', async (isProposed) => {
+    const { requests } = world({ type: 'moved', isProposed });
+    const told = await new Promise((done) => requests.write('a', proposal('v'), (...told) => done(told)));
+    expect(told).toEqual([undefined, !isProposed]);
   });
 
   test.each([true, false])('names a missing majority only if the member hears none: %s', async (hearsMajority) => {

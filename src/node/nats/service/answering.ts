@@ -1,7 +1,13 @@
 import type { Msg, MsgHdrs } from 'nats';
 import { copyOf } from '../../../common/contract/headers.ts';
-import { type Answered, type ReadResult, refused, type WriteResult } from '../../../common/contract/outcomes.ts';
-import type { Handler, Intake } from './intake.ts';
+import {
+  type Answered,
+  type MemberApi,
+  type ReadResult,
+  refused,
+  type WriteResult,
+} from '../../../common/contract/outcomes.ts';
+import type { Intake } from './intake.ts';
 import type { LostWrites } from './lost-writes.ts';
 import type { PublishedWrites } from './published-writes.ts';
 import { REFUSAL_IN_DOUBT } from './refusal-in-doubt.ts';
@@ -17,8 +23,8 @@ export interface AnsweringOptions {
   readonly intake: Intake;
   /** For writes: what handles those without a reply subject, and what reports their failures. */
   readonly published?: { readonly writes: PublishedWrites; readonly lost: LostWrites };
-  /** For single writes: makes those with a reply subject wait their turn. See `HeldWrites`. */
-  readonly hold?: ((handler: Handler) => Handler) | undefined;
+  /** For writes: tells whether they go into its queue. */
+  readonly member?: Pick<MemberApi, 'isQueueing'>;
   /** Receives the headers of each reply that may have an error. */
   readonly onProblem: (headers: MsgHdrs) => void;
   /** Builds the reply that refuses a whole request. */
@@ -69,7 +75,7 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
     replies.send(message, reply);
     if (reply.headers !== undefined && !isSuccess(first)) onProblem(reply.headers);
   };
-  const handle = (message: Msg, receivedMs: number): void => {
+  const handle = (message: Msg, receivedMs: number) => {
     let isAnswered = false;
     const answer: SendReply = (make, results) => {
       if (isAnswered) return;
@@ -87,12 +93,13 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
       onFailure(error);
       answer(brokenReply, [ifBroken]);
     }
+    // Otherwise a burst would grow too old in the intake, while the member works on its window.
+    return !isAnswered && options.member?.isQueueing ? 'free' : undefined;
   };
   const handler = { handle, refuse, drop: (refusal: Answered) => end([refusal], performance.now()), onFailure };
-  const ofRequests = options.hold?.(handler) ?? handler;
   return (message: Msg): void => {
     underWay.begin();
-    if (published === undefined || replies.isWanted(message)) intake.take(ofRequests, message);
+    if (published === undefined || replies.isWanted(message)) intake.take(handler, message);
     else published.writes.take(handler, message);
   };
 }

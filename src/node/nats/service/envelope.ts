@@ -6,8 +6,6 @@ import type { WriteRequest } from './operations.ts';
 
 /** The most registers in one request. */
 const ENVELOPE_ENTRIES_MAX = 1_000;
-const BLANK = 0x20;
-const BRACKET = 0x5b;
 
 /** A parsed request body. Its entries have not been checked. */
 export interface Envelope {
@@ -49,22 +47,6 @@ export function parseEnvelope(payload: Uint8Array): Envelope {
   });
   const entries = all.map((fields, index) => ({ fields, valueText: slices[index], repeated: repeated.get(index) }));
   return { batch, entries };
-}
-
-/** Returns whether a body begins as an array does, without parsing it. */
-export function isArrayIn(payload: Uint8Array): boolean {
-  return payload.find((byte) => byte > BLANK) === BRACKET;
-}
-
-/** Returns the register of a body with one entry, which has not been checked; undefined for any other body. */
-export function registerIn(payload: Uint8Array): string | undefined {
-  if (isArrayIn(payload)) return undefined;
-  try {
-    const { register } = JSON.parse(decodeUtf8(payload));
-    return typeof register === 'string' ? register : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 /**

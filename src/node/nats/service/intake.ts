@@ -5,7 +5,7 @@ import { type Item, TimeSlicedQueue } from './time-sliced-queue.ts';
 const REQUESTS = { sliceMs: 10, itemsMax: 65_536, bytesMax: 33_554_432 };
 const REFUSALS = { sliceMs: 0.5, itemsMax: 65_536, bytesMax: 16_777_216 };
 /** The longest wait. Older requests are refused, because their clients may have given up. */
-export const WAIT_MAX_MS = 1_000;
+const WAIT_MAX_MS = 1_000;
 
 const NO_MESSAGE = { data: new Uint8Array(0) } as Msg;
 

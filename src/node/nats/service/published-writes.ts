@@ -164,7 +164,7 @@ export class PublishedWrites {
       } else this.#settle(name, result);
     };
     try {
-      member.write(name, proposal, onResult);
+      member.write(name, proposal, onResult, true);
     } catch (error) {
       onFailure(error);
       this.#settle(name, { outcome: 'unknown' });

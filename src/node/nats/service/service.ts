@@ -11,9 +11,7 @@ import { watchPayloadLimit } from '../connection.ts';
 import { type QueueWeight, WEIGHTS } from '../queue-weight.ts';
 import { answering, type CarryOut, type OnAnswered } from './answering.ts';
 import { wholeReply } from './batch-reply.ts';
-import { isArrayIn, registerIn } from './envelope.ts';
-import { HeldWrites } from './held-writes.ts';
-import { type Handler, Intake } from './intake.ts';
+import { Intake } from './intake.ts';
 import { LostWrites } from './lost-writes.ts';
 import { Operations } from './operations.ts';
 import { PublishedWrites } from './published-writes.ts';
@@ -39,8 +37,6 @@ export interface RegisterServiceOptions {
   readonly queueWeight?: QueueWeight;
   /** Paces the requests. By default by the clock of this process. */
   readonly intake?: Intake;
-  /** Given by a caller that reports how many writes wait. */
-  readonly heldWrites?: HeldWrites;
   /** Whether the member is an observer: then it only takes reads. */
   readonly isObserver?: boolean;
   /** The version of stele: three numbers with dots, as NATS services require. */
@@ -59,8 +55,6 @@ export interface RegisterServiceOptions {
  * observer.
  */
 type Form = 'subject' | 'envelope' | 'batch' | 'observer';
-
-type NameIn = Parameters<HeldWrites['before']>[1];
 
 type EndpointKind = 'status' | 'write' | 'read';
 
@@ -130,20 +124,17 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
   void service.stopped.then(stopWatching, stopWatching);
   const underWay = new UnderWay();
   const { intake = new Intake() } = options;
-  const { heldWrites = new HeldWrites({ member, settings, onFailure, now: intake.now }) } = options;
-  const ofHeld = operations.writingWith(heldWrites.write);
-  const ofBatches = operations.writingWith(heldWrites.writePast);
   const lost = new LostWrites(onFailure);
   const published = {
     lost,
-    writes: new PublishedWrites({ member: { write: heldWrites.writePast }, settings, intake, lost, onFailure }),
+    writes: new PublishedWrites({ member, settings, intake, lost, onFailure }),
   };
   const ofPublished = operations.writingWith(published.writes.write);
   void service.stopped.then(() => published.writes.stop());
   const refuseBare = (refusal: WriteResult) => bareReply(refusal, undefined);
   /** Returns the present limit. If nobody wants the reply, there is no limit. */
   const room = (message: Msg) => (replies.isWanted(message) ? payloadBytesMax : () => Number.POSITIVE_INFINITY);
-  const endpoint = (op: 'write' | 'read', form: Form, subject: string, carryOut: CarryOut, nameIn?: NameIn) => {
+  const endpoint = (op: 'write' | 'read', form: Form, subject: string, carryOut: CarryOut) => {
     const name = form === 'subject' ? op : `${op}-${form}`;
     const onAnswered = counterOf(op, form);
     const refuse = form === 'envelope' ? wholeReply : refuseBare;
@@ -155,8 +146,7 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
       onFailure,
       onAnswered,
       onProblem: (headers: MsgHdrs) => service.countError(name, headers),
-      hold: nameIn && ((handler: Handler) => heldWrites.before(handler, nameIn)),
-      ...(op === 'write' && { hasDuplicates, published }),
+      ...(op === 'write' && { hasDuplicates, published, member }),
     };
     const handle = answering(parts, IF_BROKEN[op], op === 'write' ? atInbox(refuse, carryOut) : carryOut);
     const weight = WEIGHTS[form === 'observer' ? 'passedRead' : op];
@@ -170,20 +160,17 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     handle: (message) => replies.send(message, statusReply(status())),
   });
   const openWrites = () => {
-    const operationsOf = (message: Msg, isSingle: boolean) => {
-      const ofRequest = isSingle ? ofHeld : ofBatches;
-      return (replies.isWanted(message) ? ofRequest : ofPublished).tracedBy(traceIn(message));
-    };
-    const nameIn = ({ subject }: Msg) => subjects.nameIn(subject);
-    const bySubject: CarryOut = (message, answer) =>
-      writeBySubject(operationsOf(message, true), nameIn(message), message, answer);
-    const byEnvelope: CarryOut = (message, answer) =>
-      writeByEnvelope(operationsOf(message, !isArrayIn(message.data)), message.data, room(message), answer);
-    endpoint('write', 'subject', subjects.writes, bySubject, nameIn);
-    endpoint('write', 'envelope', subjects.write, byEnvelope, ({ data }) => registerIn(data));
+    const operationsOf = (message: Msg) =>
+      (replies.isWanted(message) ? operations : ofPublished).tracedBy(traceIn(message));
+    endpoint('write', 'subject', subjects.writes, (message, answer) =>
+      writeBySubject(operationsOf(message), subjects.nameIn(message.subject), message, answer),
+    );
+    endpoint('write', 'envelope', subjects.write, (message, answer) =>
+      writeByEnvelope(operationsOf(message), message.data, room(message), answer),
+    );
     endpoint('write', 'batch', subjects.batchWrites, (message, answer) =>
       writeByBatch(
-        operationsOf(message, false).within(subjects.scopeIn(message.subject)),
+        operationsOf(message).within(subjects.scopeIn(message.subject)),
         message.data,
         room(message),
         answer,

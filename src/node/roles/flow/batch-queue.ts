@@ -11,10 +11,8 @@ import type { Distance } from './distance.ts';
  *   for most of them.
  * - If the members are far apart, a batch spends most of its time in transit. Further batches are then sent at the
  *   interval that `Distance` suggests.
- * - If more than a batch waits, items that would time out before their batch ends give way to the others. Otherwise a
- *   lasting queue would have every item sent just too late. Nothing else changes the order of the items.
  *
- * A wrong guess costs a short wait, an extra commit, or the refusal of a write that was about to time out.
+ * A wrong guess costs a short wait or an extra commit.
  */
 
 export interface BatchLimits {
@@ -34,9 +32,6 @@ const GATHER_ITEMS_MIN = 5;
 /** The next batch waits for new items until they amount to this share of the last batch. */
 const GATHER_SHARE = 0.75;
 
-/** An item is late if it has less time left than this multiple of the last batch's duration. */
-const LATE_FACTOR = 1.5;
-
 /** The shortest queue from which items that are done are removed. */
 const SWEEP_ITEMS_MIN = 1_024;
 
@@ -48,7 +43,6 @@ export class BatchQueue<Item extends { readonly isDone: boolean }> {
   readonly #clock: Clock;
   readonly #distance: Pick<Distance, 'nextBatchAfterMs'>;
   readonly #gatherDelayMs: number;
-  readonly #dueMsOf: (item: Item) => number;
   #waiting: Item[] = [];
   #waitingBytes = 0;
   #sweepAt = SWEEP_ITEMS_MIN;
@@ -65,7 +59,6 @@ export class BatchQueue<Item extends { readonly isDone: boolean }> {
   /**
    * @param run processes one batch. Its promise resolves when the batch is over, and never rejects.
    * @param gatherDelayMs how long the next batch may wait, under load, for clients that were just answered.
-   * @param dueMsOf returns when an item times out. Without it, none is late.
    */
   constructor(
     limits: BatchLimits,
@@ -73,7 +66,6 @@ export class BatchQueue<Item extends { readonly isDone: boolean }> {
     run: (batch: readonly Item[]) => Promise<void>,
     { clock, distance }: { readonly clock: Clock; readonly distance: Pick<Distance, 'nextBatchAfterMs'> },
     gatherDelayMs = 0,
-    dueMsOf: (item: Item) => number = () => Number.POSITIVE_INFINITY,
   ) {
     this.#limits = limits;
     this.#bytesOf = bytesOf;
@@ -81,7 +73,6 @@ export class BatchQueue<Item extends { readonly isDone: boolean }> {
     this.#clock = clock;
     this.#distance = distance;
     this.#gatherDelayMs = gatherDelayMs;
-    this.#dueMsOf = dueMsOf;
   }
 
   add(item: Item): void {
@@ -178,17 +169,7 @@ export class BatchQueue<Item extends { readonly isDone: boolean }> {
     this.#gatherTarget = 0;
   }
 
-  #deferLateItems(): void {
-    const endMs = this.#clock.now() + LATE_FACTOR * this.#tookMs;
-    const isLate = (item: Item) => this.#dueMsOf(item) < endMs;
-    const [first] = this.#waiting;
-    if (first === undefined || !isLate(first)) return;
-    this.#sweep();
-    this.#waiting = [...this.#waiting.filter((item) => !isLate(item)), ...this.#waiting.filter(isLate)];
-  }
-
   #nextBatch(): Item[] {
-    if (this.#isFull()) this.#deferLateItems();
     const { batchRegistersMax, batchBytesMax } = this.#limits;
     let bytes = 0;
     let count = 0;

@@ -19,10 +19,6 @@ export function timeoutsOf(settings: Settings, distance: Distance, disk: Pick<Di
     get readGraceMs() {
       return Math.max(settings.readGraceMs, distance.far.toFarthestMs);
     },
-    /** The time in which all pending operations should finish. A write takes a few commits however short the queue is. */
-    get backlogMs() {
-      return Math.max(settings.operationTimeoutMs / 2, 3 * disk.speed.slowMs);
-    },
     /** The time that a batch spends on a slow disk: it waits for the commit in progress, and then for its own. */
     get batchSavingMs() {
       return 2 * disk.speed.slowMs;

@@ -64,7 +64,6 @@ export class Proposer {
       (tasks) => batchWindow.run(tasks.length, () => this.#fastProposeBatch(tasks)),
       context,
       settings.gatherDelayMs,
-      (task) => task.dueMs,
     );
     const roundWindow = new BatchWindow(context, isSpread);
     this.#proposals = new BatchQueue(

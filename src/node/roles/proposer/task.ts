@@ -9,12 +9,17 @@ export type TaskResult =
   | { readonly type: 'decided'; readonly decision: Decision }
   | { readonly type: 'empty' }
   /** The member has entered another epoch, where the request is made again. */
-  | { readonly type: 'moved' }
-  | {
-      readonly type: 'timeout' | 'retired';
-      /** Whether anything was proposed by then. If not, nothing ever will be. */
-      readonly isProposed: boolean;
-    };
+  | Unsettled<'moved'>
+  | Unsettled<'timeout' | 'retired'>;
+
+interface Unsettled<Type> {
+  readonly type: Type;
+  /** Whether anything was proposed by then. If not, nothing ever will be. */
+  readonly isProposed: boolean;
+}
+
+/** Hears that a write is no work any more: it has been answered, and no attempt is in flight. */
+export type OnOver = (isDecided: boolean) => void;
 
 /** A writer with a proposal, or a reader that needs the register finished. */
 export interface Waiter {
@@ -23,6 +28,7 @@ export interface Waiter {
   /** The number of rounds of the task that had begun when this waiter joined. */
   readonly joinedAt: number;
   readonly settle: (result: TaskResult) => void;
+  readonly onOver?: OnOver | undefined;
   deadline?: Deadline<Waiter>;
 }
 
@@ -34,6 +40,8 @@ export interface TaskOwner {
   /** Continues a task after a round that left it undecided. */
   onUndecided(task: Task, outcome: Undecided): void;
   onDone(task: Task): void;
+  /** Hears that the first proposal is sent. */
+  onProposed(task: Task): void;
 }
 
 /** The work of this member on one undecided register. */
@@ -42,8 +50,6 @@ export class Task {
   readonly waiters = new Set<Waiter>();
   /** The highest ballot that beat the task. */
   highestBallot: Ballot = NO_BALLOT;
-  /** When its latest waiter times out. */
-  dueMs = Number.POSITIVE_INFINITY;
   /** The number of rounds that have begun. */
   rounds = 0;
   /** When the latest round began. */
@@ -56,6 +62,7 @@ export class Task {
   onDone: ((isDecided: boolean) => void) | undefined;
   readonly #owner: TaskOwner;
   #isInFlight = false;
+  #onAttemptEnd: OnOver | undefined;
 
   constructor(name: string, owner: TaskOwner) {
     this.name = name;
@@ -64,6 +71,7 @@ export class Task {
 
   /** Records that a proposal is sent. The task now outlasts its waiters, so that a retry joins it instead of outbidding it. */
   beginAttempt(): void {
+    if (!this.isProposed) this.#owner.onProposed(this);
     this.isProposed = true;
     this.#isInFlight = true;
   }
@@ -71,7 +79,15 @@ export class Task {
   /** Records that no answer is awaited any more. */
   endAttempt(isDecided = false): void {
     this.#isInFlight = false;
+    this.#onAttemptEnd?.(isDecided);
+    this.#onAttemptEnd = undefined;
     this.endIfUnused(isDecided);
+  }
+
+  /** Calls back now, or at the end of the attempt in flight. Only the first writer of a task may ask. */
+  afterAttempt(onOver: OnOver, isDecided: boolean): void {
+    if (this.#isInFlight) this.#onAttemptEnd = onOver;
+    else onOver(isDecided);
   }
 
   endIfUnused(isDecided: boolean): void {

@@ -3,7 +3,7 @@ import { higherBallot } from '../../../protocol/ballot.ts';
 import type { Decision, Proposal } from '../../../protocol/register.ts';
 import type { MemberContext } from '../context.ts';
 import { Deadlines } from '../flow/deadlines.ts';
-import { Task, type TaskOwner, type TaskResult, type Undecided, type Waiter } from './task.ts';
+import { type OnOver, Task, type TaskOwner, type TaskResult, type Undecided, type Waiter } from './task.ts';
 
 /** The longest pause after a slow round that was beaten: as a multiple of that round, and in all. */
 const BACKOFF_ROUNDS_MAX = 4;
@@ -26,6 +26,7 @@ export class Tasks {
   readonly #deadlines: Deadlines<Waiter>;
   readonly #owner: TaskOwner = {
     onUndecided: (task, outcome) => this.#onUndecided(task, outcome),
+    onProposed: (task) => this.#restartDeadlines(task),
     onDone: ({ name }) => this.#tasks.delete(name),
   };
 
@@ -49,9 +50,10 @@ export class Tasks {
   /**
    * Gets a register decided. Its writers share one task, which proposes the value of the one that has
    * waited longest.
+   * @param onOver only for a register without a task.
    */
-  write(name: string, proposal: Proposal, settle: (result: TaskResult) => void): void {
-    const task = this.#join(name, proposal, settle);
+  write(name: string, proposal: Proposal, settle: (result: TaskResult) => void, onOver?: OnOver): void {
+    const task = this.#join(name, proposal, settle, onOver);
     if (task !== undefined) this.#proposer.fastPropose(task);
   }
 
@@ -63,7 +65,7 @@ export class Tasks {
 
   /** Returns all waiters to their callers without an outcome, because the epoch or the member ends. */
   handBack(): void {
-    for (const task of [...this.#tasks.values()]) this.#settleAll(task, { type: 'moved' });
+    for (const task of [...this.#tasks.values()]) this.#settleAll(task, { type: 'moved', isProposed: task.isProposed });
   }
 
   /** Answers everybody who waits for this register. */
@@ -76,22 +78,31 @@ export class Tasks {
    * Joins the task of a register.
    * @returns the task if it is new, so that the caller starts it.
    */
-  #join(name: string, proposal: Proposal | null, settle: (result: TaskResult) => void): Task | undefined {
+  #join(name: string, proposal: Proposal | null, settle: Waiter['settle'], onOver?: OnOver): Task | undefined {
     const existing = this.#tasks.get(name);
     const task = existing ?? new Task(name, this.#owner);
-    const waiter: Waiter = { task, proposal, joinedAt: task.rounds, settle };
+    const waiter: Waiter = { task, proposal, joinedAt: task.rounds, settle, onOver };
     task.waiters.add(waiter);
     waiter.deadline = this.#deadlines.add(waiter);
-    task.dueMs = waiter.deadline.dueMs;
     if (existing !== undefined) return undefined;
     this.#tasks.set(name, task);
     return task;
+  }
+
+  /** Gives a proposal its whole time. Otherwise a write that has waited for a batch would be sent just too late. */
+  #restartDeadlines({ waiters }: Task): void {
+    for (const waiter of waiters) {
+      if (waiter.proposal === null || waiter.deadline === undefined) continue;
+      this.#deadlines.remove(waiter.deadline);
+      waiter.deadline = this.#deadlines.add(waiter);
+    }
   }
 
   #settle(waiter: Waiter, result: TaskResult): void {
     const { task } = waiter;
     if (!task.waiters.delete(waiter)) return;
     if (waiter.deadline !== undefined) this.#deadlines.remove(waiter.deadline);
+    if (waiter.onOver !== undefined) task.afterAttempt(waiter.onOver, result.type === 'decided');
     task.endIfUnused(result.type === 'decided');
     waiter.settle(result);
   }

@@ -1,7 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { offer, quantile } from '../../../../bench/arrivals.ts';
-import { HeldWrites } from '../../../../src/node/nats/service/held-writes.ts';
-import { Requests } from '../../../../src/node/roles/requests.ts';
+import { RateWindow } from '../../../../src/node/roles/overload/rate-window.ts';
 import { longTest, sample } from '../../../support/long.ts';
 import { withCaller } from '../latency/caller.ts';
 import { sleep } from '../service/clients/sleep.ts';
@@ -9,13 +8,15 @@ import type { ServiceWorld } from '../service/service-world.ts';
 
 /*
  * Floods of plain writes, on simulated time. Simulated processors are infinitely fast, so small batches and a commit of
- * 20 ms limit the members. With values of this size, their window is 256 writes.
+ * 20 ms limit the members. They write about 670 values of this size in a second.
  */
 
 afterEach(() => void vi.restoreAllMocks());
 
 const VALUE = JSON.stringify('v'.repeat(8_190));
 const SETTINGS = { batchRegistersMax: 16 };
+/** The time that SERVICE.md tells a client to wait. */
+const ANSWER_MS_MAX = 6_000;
 
 interface Answer {
   readonly outcome: string;
@@ -80,8 +81,41 @@ test.each(sample(['subject', 'envelope'] as const, 1))(
   },
 );
 
+test('a burst of two seconds wins whole, although both followers pause for a second', () =>
+  withPlainClient(async (ask, { members }) => {
+    const burst = Promise.all(Array.from({ length: 1_346 }, () => FORMS.subject(ask)));
+    await sleep(300);
+    for (const member of members.slice(1)) member.freeze();
+    await sleep(1_000);
+    for (const member of members.slice(1)) member.start();
+    expect(outcomesOf(await burst)).toEqual(['won']);
+  }));
+
+test('a burst of two seconds wins whole as arrays of ten', () =>
+  withPlainClient(async (_, { nats }) => {
+    const connection = await nats.connect();
+    const entry = () => `{"register":"flood.${written++}","value":${VALUE}}`;
+    const ask = () =>
+      connection.request('register.write', `[${Array.from({ length: 10 }, entry)}]`, { timeout: 10_000 });
+    const replies = await Promise.all(Array.from({ length: 135 }, ask));
+    expect(outcomesOf(replies.flatMap((reply) => reply.json<Answer[]>()))).toEqual(['won']);
+  }));
+
+longTest('writes that are published into a flood all win', () =>
+  withPlainClient(async (ask, { nats, members }) => {
+    const publisher = await nats.connect();
+    const names = Array.from({ length: 300 }, (_, at) => `published.${at}`);
+    const flood = offer({ perSecond: 2_000, warmupMs: 0, durationMs: 7_000 }, () => FORMS.subject(ask));
+    await sleep(5_000);
+    for (const name of names) publisher.publish(`register.write.${name}`, VALUE);
+    await sleep(1_500);
+    expect(names.filter((name) => !members[0]?.hasAccepted(name))).toEqual([]);
+    await flood;
+  }),
+);
+
 test('the checker finds a member that begins every write', async () => {
-  vi.spyOn(HeldWrites.prototype, 'before').mockImplementation((handler) => handler);
+  vi.spyOn(RateWindow.prototype, 'hasRoom', 'get').mockReturnValue(true);
   expect(await longQueue('subject')).toContain('429');
 });
 
@@ -119,14 +153,20 @@ test.each(sample([false, true], 1))('reads and retries do not wait behind held w
   }),
 );
 
-test.each(sample([0, 5_000], 1))('%i ms into an outage, every write is unknown within its time', (afterMs) =>
-  withPlainClient(async (ask, { members, settings }) => {
+test.each(sample([0, 5_000], 1))('%i ms into an outage, only writes that were proposed are unknown', (afterMs) =>
+  withPlainClient(async (ask, { members }) => {
     await FORMS.subject(ask);
     for (const member of members.slice(1)) member.kill();
     await sleep(afterMs);
-    const answers = await Promise.all(Array.from({ length: 1_000 }, () => FORMS.subject(ask)));
-    expect(outcomesOf(answers)).toEqual(['504']);
-    expect(slowestOf(answers)).toBeLessThan(settings.operationTimeoutMs + 100);
+    const names = Array.from({ length: 1_000 }, (_, at) => `outage.${at}`);
+    const answers = await Promise.all(names.map((name) => ask(`write.${name}`, VALUE)));
+    expect(slowestOf(answers)).toBeLessThan(ANSWER_MS_MAX);
+    expect(outcomesOf(answers)).toEqual(['503', '504']);
+    expect(answers.filter(({ outcome }) => outcome === '504').length).toBeLessThan(200);
+    for (const member of members.slice(1)) member.start(SETTINGS);
+    await sleep(5_000);
+    const refused = names.filter((_, at) => answers[at]?.outcome === '503');
+    expect(refused.filter((name) => members.some((member) => member.hasAccepted(name)))).toEqual([]);
   }),
 );
 
@@ -171,6 +211,10 @@ longTest('between far members the window is larger', async () => {
       { prepare: ({ nats }) => ['n2', 'n3'].map((member) => Object.assign(nats.linkOf(member), { delayMs: 80 })) },
     );
   const scaledMs = await burstMs();
-  vi.spyOn(Requests.prototype, 'windowScale').mockReturnValue(1);
+  const { end } = RateWindow.prototype;
+  vi.spyOn(RateWindow.prototype, 'end').mockImplementation(function (this: RateWindow, begun) {
+    // A window that measures no rate stays as it began.
+    end.call(this, begun, false, true);
+  });
   expect(scaledMs).toBeLessThan(0.75 * (await burstMs()));
 });

@@ -8,7 +8,6 @@ const DELAY_MS = 2;
 
 interface Item {
   readonly isDone: boolean;
-  readonly dueMs?: number;
 }
 
 /** A queue whose batches end when the test says so. */
@@ -27,8 +26,7 @@ function world({
     return new Promise<void>((resolve) => ends.push(resolve));
   };
   const limits = { batchRegistersMax, batchBytesMax, batchesInFlightMax: 1 };
-  const dueMsOf = ({ dueMs = Number.POSITIVE_INFINITY }: Item) => dueMs;
-  const queue = new BatchQueue<Item>(limits, () => 10, run, { clock, distance }, gathers ? DELAY_MS : 0, dueMsOf);
+  const queue = new BatchQueue<Item>(limits, () => 10, run, { clock, distance }, gathers ? DELAY_MS : 0);
   const add = async (count: number) => {
     for (let item = 0; item < count; item += 1) queue.add({ isDone: false });
     await settled();
@@ -50,20 +48,6 @@ test('a lone item leaves at once, and what comes meanwhile leaves together', asy
   expect(sizes()).toEqual([1]);
   await end();
   expect(sizes()).toEqual([1, 5]);
-});
-
-test.each([
-  { rule: 'late items give way, and follow if there is room', leftMs: [50, 140, 160, 900], sent: [160, 900, 50] },
-  { rule: 'items that all have time keep their order', leftMs: [160, 170, 180, 900], sent: [160, 170, 180] },
-  { rule: 'items that are all late keep their order', leftMs: [10, 20, 30, 40], sent: [10, 20, 30] },
-  { rule: 'items that fit into one batch keep their order', leftMs: [10, 900], sent: [10, 900] },
-])('after a batch of 100 ms, $rule', async ({ leftMs, sent }) => {
-  const { queue, clock, add, end, batches } = world({ batchRegistersMax: 3 });
-  await add(1);
-  await clock.pass(100);
-  for (const ms of leftMs) queue.add({ isDone: false, dueMs: clock.now() + ms });
-  await end();
-  expect(batches[1]?.map(({ dueMs = 0 }) => dueMs - clock.now())).toEqual(sent);
 });
 
 test('a batch holds no more items, and no more bytes, than it may', async () => {

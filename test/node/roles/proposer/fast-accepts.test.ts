@@ -70,7 +70,11 @@ describe('a register is fast-proposed once in a life', () => {
 
   test('a task of readers alone has nothing to fast-propose: it goes on in rounds', async () => {
     const { fastPropose, fastAccepted, prepared } = world();
-    const readers = new Task('a', { onUndecided: () => undefined, onDone: () => undefined });
+    const readers = new Task('a', {
+      onUndecided: () => undefined,
+      onProposed: () => undefined,
+      onDone: () => undefined,
+    });
     readers.waiters.add({ task: readers, proposal: null, joinedAt: 0, settle: () => undefined });
     await fastPropose(readers);
     expect([fastAccepted(), prepared()]).toEqual([[], ['a']]);

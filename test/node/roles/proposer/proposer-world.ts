@@ -87,7 +87,11 @@ export function world({ self = 'n1', batchBytesMax = 10_000, settings = {} } = {
   const tasks: Task[] = [];
   /** A task with writers of these values, the first of which is its own; or of one that is its name. */
   const task = (name: string, ...values: string[]) => {
-    const made = new Task(name, { onUndecided: (_, outcome) => wentOn.push(outcome), onDone: () => undefined });
+    const made = new Task(name, {
+      onUndecided: (_, outcome) => wentOn.push(outcome),
+      onProposed: () => undefined,
+      onDone: () => undefined,
+    });
     for (const value of values.length > 0 ? values : [name]) {
       made.waiters.add({ task: made, proposal: proposal(value), joinedAt: 0, settle: () => undefined });
     }

@@ -96,7 +96,11 @@ test('an accept that one member answers twice ends after the timeout, neither ch
 
 test('without a value of its own a round finds the register empty, and asks nobody to accept', async () => {
   const { proposer, rounds, wentOn } = world({ self: 'n2' });
-  const readers = new Task('a', { onUndecided: (_, outcome) => wentOn.push(outcome), onDone: () => undefined });
+  const readers = new Task('a', {
+    onUndecided: (_, outcome) => wentOn.push(outcome),
+    onProposed: () => undefined,
+    onDone: () => undefined,
+  });
   readers.waiters.add({ task: readers, proposal: null, joinedAt: 0, settle: () => undefined });
   proposer.propose(readers);
   await settled();

@@ -288,7 +288,7 @@ test('a read of a name that this store has retired is refused, and nobody is ask
 });
 
 test.each<[TaskResult, object | undefined]>([
-  [{ type: 'moved' }, undefined],
+  [{ type: 'moved', isProposed: false }, undefined],
   [
     { type: 'retired', isProposed: true },
     { outcome: 'refused', code: 410 },
