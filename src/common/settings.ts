@@ -8,7 +8,7 @@ export interface Settings {
   readonly pendingOperationsMax: number;
   /** The total bytes of the values of those requests. */
   readonly pendingBytesMax: number;
-  /** The time after which a write is `unknown` and a read `unavailable`. */
+  /** The time after which a proposed write is `unknown`, and a read `unavailable`. The waits under overload follow it. */
   readonly operationTimeoutMs: number;
   /**
    * The time in which a phase notices a lost message. Slow answers count however long they take. It is raised to eight
