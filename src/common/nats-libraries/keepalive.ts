@@ -6,15 +6,17 @@ import {
   type Look,
   lookAt,
   showsLife,
+  type Traffic,
   transportOf,
 } from './signs-of-life.ts';
+import { Uplink } from './uplink.ts';
 
 /** The parts of a connection to NATS that are used. `nats` 2 and `nats-core` 3 both have them. */
 export interface Pingable {
   flush(): Promise<void>;
   status(): AsyncIterable<{ readonly type: string }>;
   closed(): Promise<unknown>;
-  stats?(): { readonly inBytes: number };
+  stats?(): Traffic;
   reconnect?(): Promise<void>;
 }
 
@@ -37,7 +39,7 @@ const TICK_MS = 1_000;
 const READING_MS = 50;
 /**
  * The number of ticks without a sign of life after which a connection is dead. The server is pinged at the first of
- * them.
+ * them. A ping that may wait behind much data gets longer: see `Uplink`.
  */
 const SILENT_TICKS = 5;
 
@@ -54,6 +56,7 @@ export class Keepalive {
   reconnects = 0;
   readonly #connection: Pingable;
   readonly #followers = new Set<KeepaliveListener>();
+  readonly #uplink = new Uplink();
   #stop: (() => void) | undefined;
   #waiting = 0;
   #isUp = true;
@@ -62,6 +65,10 @@ export class Keepalive {
   #pongs = 0;
   #transport: LibraryTransport | undefined;
   #lastLook: Look | undefined;
+  /** The ping that awaits its answer. */
+  #ping: { readonly delayMs: number } | undefined;
+  /** When the last watch ended. */
+  #stoppedMs: number | undefined;
 
   static of(connection: Pingable): Keepalive {
     const known = Keepalive.#known.get(connection) ?? new Keepalive(connection);
@@ -112,11 +119,14 @@ export class Keepalive {
     this.#isSilent = false;
     this.#silentTicks = 0;
     this.#transport = transportOf(this.#connection);
+    if (this.#stoppedMs !== undefined) this.#uplink.noteUnwatched(this.#sentBytes, performance.now() - this.#stoppedMs);
     const unfollow = followStatus(this.#connection, ({ type }) => {
       if (type === 'reconnecting') this.#leaveLast();
       if (type === 'disconnect') this.#isUp = false;
       if (type !== 'reconnect') return;
       this.reconnects += 1;
+      this.#ping = undefined;
+      this.#uplink.noteReconnect(this.#sentBytes);
       this.#isUp = true;
       this.#isSilent = false;
       this.#silentTicks = 0;
@@ -124,9 +134,15 @@ export class Keepalive {
     const ignore = () => undefined;
     const stopTimer = every(TICK_MS, () => void after(READING_MS, () => this.#look(), ignore), ignore);
     return () => {
+      this.#ping = undefined;
+      this.#stoppedMs = performance.now();
       stopTimer();
       unfollow();
     };
+  }
+
+  get #sentBytes(): number {
+    return lookAt(this.#connection, this.#pongs).sentBytes;
   }
 
   #endUnlessNeeded(): void {
@@ -145,26 +161,36 @@ export class Keepalive {
       for (const follower of [...this.#followers]) follower.onDeaf?.();
       return;
     }
-    if (showsLife(last, now)) {
+    const isAlive = showsLife(last, now);
+    if (this.#ping === undefined && (!isAlive || this.#uplink.needsProof(now.sentBytes))) void this.#ask(now.sentBytes);
+    if (isAlive) {
       this.#silentTicks = 0;
       if (this.#isSilent) this.#tellHeard();
       return;
     }
+    this.#countSilence();
+  }
+
+  #countSilence(): void {
     this.#silentTicks += 1;
-    if (this.#silentTicks === 1) void this.#ask();
-    if (this.#silentTicks !== SILENT_TICKS) return;
+    const mayBeQueued = (this.#silentTicks - 1) * TICK_MS < (this.#ping?.delayMs ?? 0);
+    if (this.#silentTicks < SILENT_TICKS || mayBeQueued || this.#isSilent) return;
     this.#isSilent = true;
     const isDropped = this.#drop();
     for (const follower of [...this.#followers]) follower.onSilent?.(isDropped);
   }
 
-  async #ask(): Promise<void> {
+  async #ask(sentBytes: number): Promise<void> {
+    const [ping, askedMs] = [{ delayMs: this.#uplink.delayMs(sentBytes) }, performance.now()];
+    this.#ping = ping;
     try {
       await this.#connection.flush();
       this.#pongs += 1;
+      if (this.#ping === ping) this.#uplink.notePong(sentBytes, performance.now() - askedMs);
     } catch {
       // The connection was lost or closed, which its status reports.
     }
+    if (this.#ping === ping) this.#ping = undefined;
   }
 
   /** Makes the library connect again. Returns false if this connection offers no way to do that. */

@@ -39,6 +39,16 @@ interface Handle {
   readonly writeQueueSize?: number;
 }
 
+/** The counts of a connection, through all its reconnects. Bytes are those of the payloads. */
+export interface Traffic {
+  readonly inBytes: number;
+  readonly outBytes?: number;
+  readonly outMsgs?: number;
+}
+
+/** An estimate of what a message has besides its payload. */
+const ENVELOPE_BYTES = 64;
+
 /** The state of a connection at one moment. */
 export interface Look {
   /** Changes with all that arrives. */
@@ -47,6 +57,8 @@ export interface Look {
   readonly unparsed: Uint8Array | undefined;
   readonly takenBytes: number;
   readonly hasBacklog: boolean;
+  /** All that the library has been given to send. */
+  readonly sentBytes: number;
 }
 
 export function transportOf(connection: object): LibraryTransport | undefined {
@@ -54,16 +66,18 @@ export function transportOf(connection: object): LibraryTransport | undefined {
 }
 
 /** @param pongs the number of pings that were answered. */
-export function lookAt(connection: { stats?(): { readonly inBytes: number } }, pongs: number): Look {
+export function lookAt(connection: { stats?(): Traffic }, pongs: number): Look {
   const { connected, transport } = (connection as WithProtocol).protocol ?? {};
   const { bytesRead, _handle: handle } = transport?.socket ?? {};
   const { bytesWritten = 0, writeQueueSize = 0 } = handle?._parent ?? handle ?? {};
+  const { inBytes, outBytes = 0, outMsgs = 0 } = connection.stats?.() ?? {};
   return {
-    received: [pongs, connection.stats?.().inBytes, bytesRead].join(),
+    received: [pongs, inBytes, bytesRead].join(),
     // During a handshake, the greeting of the server waits there.
     unparsed: connected ? transport?.yields?.[0] : undefined,
     takenBytes: bytesWritten - writeQueueSize,
     hasBacklog: writeQueueSize > 0,
+    sentBytes: outBytes + outMsgs * ENVELOPE_BYTES,
   };
 }
 
