@@ -13,7 +13,8 @@ import type { Hearing, MemberContext } from '../../roles/context.ts';
  * One late answer to a usual probe starts a comparison, in which all members are probed at once. These probes tell the
  * home the verdict, and `SlowHome` acts on it. The home is measured against its own quickest answer, so one that has
  * always been far away is not slow. It must be slow in two periods in a row, so a single pause is not enough, and in
- * three if its pauses are few, and too short to make a member act as leader.
+ * three if its pauses are few, and too short to make a member act as leader. Long pauses end too far apart for that, so
+ * a late answer counts for longer, the later it was.
  *
  * A wrong verdict moves the writes to a member that is at least as quick, or leaves them where they are.
  */
@@ -27,6 +28,8 @@ const SLOWER_FACTOR = 4;
 const OFTEN_SHARE = 0.3;
 /** A peer counts if it has answered the probes of this share of a period. */
 const ANSWERED_SHARE = 0.4;
+/** An answer counts for at least this many times as long as it took. */
+const MEMORY_FACTOR = 8;
 const PROBES_MAX = 32;
 
 export interface HomeWatchParts {
@@ -48,9 +51,9 @@ export class HomeWatch {
   readonly #probes = new OpenRequests(PROBES_MAX);
   /** The quickest answer of the home's process, in any epoch. */
   #quickest: { readonly session: string; tookMs: number } | undefined;
-  /** The answers of the last three periods. */
+  /** The answers of the last three periods, and older ones that still count. */
   #answers: Answer[] = [];
-  #lateMs = Number.NEGATIVE_INFINITY;
+  #compareUntilMs = Number.NEGATIVE_INFINITY;
   #isComparing = false;
 
   /** @param before the watch of the previous epoch. */
@@ -71,12 +74,12 @@ export class HomeWatch {
       this.#quickest = { session, tookMs };
       this.#answers = [];
     }
-    while ((this.#answers[0]?.atMs ?? atMs) <= atMs - 3 * PERIOD_MS) this.#answers.shift();
-    this.#answers.push({ member, atMs, tookMs });
+    const answer = { member, atMs, tookMs };
+    this.#answers = [...this.#answers.filter((earlier) => atMs < endOf(earlier, 3)), answer];
     if (member !== this.#home || this.#quickest === undefined) return;
     this.#quickest.tookMs = Math.min(this.#quickest.tookMs, tookMs);
     if (tookMs <= this.#slowMs) return;
-    this.#lateMs = atMs;
+    this.#compareUntilMs = Math.max(this.#compareUntilMs, endOf(answer, 2));
     if (!this.#isComparing) this.#compare();
   }
 
@@ -87,7 +90,7 @@ export class HomeWatch {
   #compare(): void {
     const { clock, settings, lifetime, transport, credentials } = this.#context;
     const askedMs = clock.now();
-    this.#isComparing = askedMs - this.#lateMs < 2 * PERIOD_MS && !lifetime.hasEnded && this.#parts.mayActAsLeader();
+    this.#isComparing = askedMs < this.#compareUntilMs && !lifetime.hasEnded && this.#parts.mayActAsLeader();
     if (!this.#isComparing) return void this.#probes.clear();
     lifetime.after(settings.probeDelayMs, () => this.#compare());
     const probe = { type: 'probe', sender: credentials(), homeLag: this.#verdict() } as const;
@@ -100,10 +103,11 @@ export class HomeWatch {
     const { self, store, members, settings } = this.#context;
     const latest = this.#timesMs(this.#home, 0);
     const isOften = latest.filter((ms) => ms > this.#slowMs).length >= OFTEN_SHARE * latest.length;
-    const earlier = isOften || Math.max(...latest) >= settings.chargeSilentMs ? [1] : [1, 2];
+    const hasPaused = Math.max(...latest) >= settings.chargeSilentMs;
+    const isSlow = (periodsAgo: number) => meanOf(this.#timesMs(this.#home, periodsAgo)) > this.#slowMs;
+    const wasSlow = (isOften || hasPaused ? [1] : [1, 2]).every(isSlow) || (hasPaused && this.#hasPausedBefore());
+    if (!isSlow(0) || !wasSlow) return undefined;
     const tookMs = meanOf(latest);
-    if (Math.min(tookMs, ...earlier.map((ago) => meanOf(this.#timesMs(this.#home, ago)))) <= this.#slowMs)
-      return undefined;
     const othersMs = store.identity.members
       .filter((member) => member !== self && member !== this.#home)
       .map((member) => this.#timesMs(member, 0))
@@ -114,6 +118,18 @@ export class HomeWatch {
     return { tookMs: Math.round(tookMs), othersMs: Math.ceil(othersMs) };
   }
 
+  /** Returns whether an answer of the home still counts that was late before the last period. */
+  #hasPausedBefore(): boolean {
+    const nowMs = this.#context.clock.now();
+    return this.#answers.some(
+      (answer) =>
+        answer.member === this.#home &&
+        answer.tookMs > this.#slowMs &&
+        answer.atMs + PERIOD_MS < nowMs &&
+        nowMs < endOf(answer, 0),
+    );
+  }
+
   /** Returns how long the answers of a member took that arrived in the last period, or so many periods before it. */
   #timesMs(of: MemberId | undefined, periodsAgo: number): number[] {
     const nowMs = this.#context.clock.now();
@@ -121,6 +137,11 @@ export class HomeWatch {
       .filter(({ member, atMs }) => member === of && Math.floor((nowMs - atMs) / PERIOD_MS) === periodsAgo)
       .map(({ tookMs }) => tookMs);
   }
+}
+
+/** Returns the time until which an answer counts: at least so many periods. */
+function endOf({ atMs, tookMs }: Answer, periods: number): number {
+  return atMs + Math.max(periods * PERIOD_MS, MEMORY_FACTOR * tookMs);
 }
 
 function meanOf(timesMs: readonly number[]): number {

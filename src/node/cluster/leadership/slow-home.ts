@@ -25,6 +25,9 @@ export class SlowHome {
   /** It lasts through the epochs of a process. */
   readonly #state: { lag: HomeLag | undefined; untilMs: number; asideMs: number; busyMs: number };
   #counted: Taken & { readonly atMs: number };
+  #probedMs: number;
+  /** When the step of counting began, or the last pause in it ended. */
+  #runningSinceMs: number;
 
   /** @param before that of the previous epoch. */
   constructor(context: MemberContext, before?: SlowHome) {
@@ -36,6 +39,8 @@ export class SlowHome {
     const kept = before === undefined || before.#isHome !== this.#isHome ? undefined : before.#state;
     this.#state = kept ?? { lag: undefined, untilMs: never, asideMs: ASIDE_MS.first, busyMs: never };
     this.#counted = { operations: 0, bytes: 0, atMs: clock.now() };
+    this.#probedMs = clock.now();
+    this.#runningSinceMs = clock.now();
   }
 
   /** Why this member stands aside; undefined if it does not. */
@@ -67,12 +72,19 @@ export class SlowHome {
     state.untilMs = nowMs + state.asideMs;
   }
 
-  /** Counts in steps of a second. What a step has so far is enough to be busy. */
+  /**
+   * Counts in steps of a second. What a step has so far is enough to be busy. After a pause the step goes on for a second,
+   * because the requests that arrive then are those of the whole pause.
+   */
   #count({ operations, bytes }: Taken, nowMs: number): void {
     const counted = this.#counted;
     const seconds = Math.max(1, (nowMs - counted.atMs) / 1_000);
     const share = Math.max((operations - counted.operations) / BUSY.operations, (bytes - counted.bytes) / BUSY.bytes);
     if (share >= seconds) this.#state.busyMs = nowMs;
-    if (seconds > 1) this.#counted = { operations, bytes, atMs: nowMs };
+    if (nowMs - this.#probedMs >= this.#context.settings.chargeSilentMs) this.#runningSinceMs = nowMs;
+    this.#probedMs = nowMs;
+    if (nowMs - this.#runningSinceMs <= 1_000) return;
+    this.#counted = { operations, bytes, atMs: nowMs };
+    this.#runningSinceMs = nowMs;
   }
 }

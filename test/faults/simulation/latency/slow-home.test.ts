@@ -10,42 +10,13 @@ import { longTest, sample } from '../../../support/long.ts';
 import { sleep } from '../service/clients/sleep.ts';
 import type { ServiceWorld } from '../service/service-world.ts';
 import { type Cluster, type Load, withCaller } from './caller.ts';
+import { delayed, type Fault, pausing } from './member-faults.ts';
 
 /* All times are simulated. */
 
 afterEach(() => void vi.restoreAllMocks());
 
 const WRITES: Load = { kind: 'write', perSecond: 20 };
-
-/** Strikes a member, and returns a function that ends the fault. */
-type Fault = (world: ServiceWorld, member: string) => () => void;
-
-const pausing =
-  (pauseMs: number, runMs: number): Fault =>
-  ({ members }, name) => {
-    const member = members.find((one) => one.name === name);
-    let isOver = false;
-    void (async () => {
-      while (!isOver) {
-        member?.freeze();
-        await sleep(pauseMs);
-        member?.start();
-        await sleep(runMs * (0.9 + 0.2 * Math.random()));
-      }
-    })();
-    return () => {
-      isOver = true;
-    };
-  };
-
-const delayed =
-  (roundTripMs: number): Fault =>
-  ({ nats }, member) => {
-    nats.linkOf(member).delayMs = roundTripMs / 2;
-    return () => {
-      nats.linkOf(member).delayMs = 0;
-    };
-  };
 
 const THROTTLED = pausing(80, 20);
 const BLOCKED = pausing(700, 1_300);
@@ -250,6 +221,9 @@ describe('the writes stay at the home', () => {
       strike: (world) => setTimeout(pausing(330, 1_670)(world, 'n1'), 3_000),
     },
     { what: 'it pauses now and then', strike: onHome(pausing(350, 5_000)) },
+    { what: 'it pauses once, for long', strike: onHome(pausing(5_000, 60_000)) },
+    { what: 'it pauses for a second, but seldom', strike: onHome(pausing(1_000, 12_000)) },
+    { what: 'its acting leader keeps freezing', strike: (world) => pausing(2_500, 1_500)(world, 'n2') },
     {
       what: 'the members are in regions',
       hasRegions: true,
