@@ -129,6 +129,7 @@ export async function assemble(
     publish: (name, decision, sequenceHeader) => stream.publisher({ type: 'decided', name, decision }, sequenceHeader),
     status: () => member.status(),
     isSpread: () => member.current.isSpread,
+    isPredecessorUp: () => member.current.isPredecessorUp,
     hasAllRules: () => hasAllRules(store, (name, done) => member.read(name, done)),
     isOldVote: (name) => machine.isOldVote?.(name) ?? false,
   });

@@ -203,6 +203,11 @@ export class Member {
     return this.#roles.regions.isSpread;
   }
 
+  /** See `Leadership.isPredecessorUp`. */
+  get isPredecessorUp(): boolean {
+    return this.#leadership.isPredecessorUp;
+  }
+
   get state(): MemberState {
     return this.#life.state;
   }

@@ -19,11 +19,12 @@ async function world(first: Partial<Status> = {}) {
   const status: Status = { epoch: 0, behindMs: 0, peers: [], ...first };
   const sequencer: SequenceHeader[] = [];
   const published: string[] = [];
-  const facts = { hasAllRules: true, oldVotes: [''] };
+  const facts = { hasAllRules: true, oldVotes: [''], isPredecessorUp: false };
   const announcer = new Announcer({
     ...context,
     status: () => status,
     isSpread: () => status.region !== undefined,
+    isPredecessorUp: () => facts.isPredecessorUp,
     hasAllRules: async () => facts.hasAllRules,
     isOldVote: (name) => facts.oldVotes.includes(name),
     publish: (name, _, sequenceHeader) => {
@@ -225,4 +226,17 @@ test.each([
   }
   expect(sequencer.map(({ suspectedMs }) => suspectedMs)).toEqual(ages);
   expect(sequencer[2]?.series).toBe(sequencer[1]?.series);
+});
+
+test.each([
+  { where: 'is no loss', region: undefined, suspectedMs: undefined },
+  { where: 'is a loss in regions', region: 'eu', suspectedMs: 2_000 },
+])('taking the writes from a member that lives on $where', async ({ region, suspectedMs }) => {
+  const { announcer, during, sequencer, store, facts } = await world(region === undefined ? {} : { region });
+  Object.defineProperty(store, 'registers', { value: 1 });
+  facts.isPredecessorUp = true;
+  announcer.onTakeOver();
+  await during(2_000);
+  announcer.onChosen([decide('a')]);
+  expect(sequencer).toMatchObject([{ suspectedMs }]);
 });

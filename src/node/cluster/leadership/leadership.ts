@@ -34,6 +34,8 @@ interface Ahead {
   state: 'unknown' | 'up' | 'gone';
   /** The time of the first probe without an answer. */
   waitingSinceMs: number | undefined;
+  /** The time of its last answer to a probe, unless NATS has said since that it is not there. */
+  answeredMs: number | undefined;
   /** How long it may be silent, given its slowest recent answer to a probe. */
   readonly patience: RecentPeak;
   /** The probes since its last answer. */
@@ -80,6 +82,8 @@ export class Leadership {
   /** The time since which this member has been copying from a later epoch. */
   #leftBehindMs: number | undefined;
   #isReturning = false;
+  /** Whether this member has last taken the writes back from one that still answered. */
+  #tookBack = false;
   #cancelNextWatch: Cancel | undefined;
 
   /** @param succession see `protocol/succession.ts`. */
@@ -105,6 +109,7 @@ export class Leadership {
         member,
         state: 'unknown',
         waitingSinceMs: undefined,
+        answeredMs: undefined,
         patience: new RecentPeak(context.clock, PATIENCE_HALF_LIFE_MS),
         probes: new OpenRequests(openMax),
       }));
@@ -144,6 +149,14 @@ export class Leadership {
   /** A member that copies keeps the writes that it has until an acting leader notices its silence. Most copies end sooner. */
   get #standsAside(): boolean {
     return this.isRelieved || (this.#leftBehindMs !== undefined && !this.takesWrites);
+  }
+
+  /** Whether the member from which this one has last taken the writes lives on, as after a step aside or a pause. */
+  get isPredecessorUp(): boolean {
+    const { clock, settings } = this.#context;
+    const answers = ({ answeredMs }: Ahead) =>
+      answeredMs !== undefined && clock.now() - answeredMs < settings.heartbeatMs;
+    return this.#ahead.length === 0 ? this.#tookBack : this.#ahead.every(answers);
   }
 
   /** The members ahead of this one. */
@@ -216,7 +229,9 @@ export class Leadership {
   }
 
   #onEnter(state: LeadershipState): void {
+    const { clock, settings } = this.#context;
     const tookWrites = this.takesWrites;
+    if (state === 'leading') this.#tookBack = clock.now() - this.#takenElsewhereMs < settings.chargeSilentMs;
     this.#state = state;
     const { takesWrites } = this;
     if (takesWrites !== tookWrites) this.#context.emit({ type: 'charge', takesWrites });
@@ -328,10 +343,14 @@ export class Leadership {
       (answer) => {
         // Measure from this probe, not from the last answer: a member that was down for a minute is not slow.
         ahead.patience.note(clock.now() - askedMs);
+        ahead.answeredMs = clock.now();
         this.#onAnswer?.(answer.sender, clock.now() - askedMs);
         this.#onLeadership(ahead.member, answer.hasWriter);
       },
-      () => this.#onLeadership(ahead.member, false),
+      () => {
+        ahead.answeredMs = undefined;
+        this.#onLeadership(ahead.member, false);
+      },
     );
     ahead.probes.add(stop);
   }

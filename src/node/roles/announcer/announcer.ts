@@ -44,6 +44,8 @@ export interface AnnouncerParts {
   readonly status: () => Whereabouts & Pick<MemberStatus, 'peers'>;
   /** Returns whether the members are known to be in several regions. */
   readonly isSpread: () => boolean;
+  /** See `Leadership.isPredecessorUp`. */
+  readonly isPredecessorUp: () => boolean;
   /** See `hasAllRules`. */
   readonly hasAllRules: () => Promise<boolean>;
   /** Returns whether the store has had an undecided vote on a register since before this process started. */
@@ -147,19 +149,22 @@ export class Announcer implements Announcing {
     for (const decide of latest.reverse()) if (!isOfSystem(decide.name)) this.#wait(decide, 'missed');
   }
 
-  /** Watchers cannot detect the loss of the previous writer's last announcements, because no number follows them. */
+  /**
+   * Watchers cannot detect the loss of the last announcements of a writer that has ended, because no number follows them.
+   * One that lives on continues its numbers when it writes again.
+   */
   onTakeOver(): void {
     if (this.#parts.store.registers > 0) this.#tookOverMs = this.#parts.clock.now();
   }
 
   #lookAround(): void {
-    const { clock, store, status, isSpread } = this.#parts;
+    const { clock, store, status, isSpread, isPredecessorUp } = this.#parts;
     const now = status();
     this.#isSpread ||= isSpread();
     this.#absence.review(now, now.region !== undefined || this.#isSpread);
     this.#chosen = this.#chosen.filter(({ atMs }) => clock.now() - atMs < AWAITED_MS);
     if (this.#tookOverMs !== undefined && clock.now() - this.#tookOverMs >= HANDOVER_MS) {
-      this.#sequencer.suspectLoss(this.#tookOverMs);
+      if (this.#isSpread || !isPredecessorUp()) this.#sequencer.suspectLoss(this.#tookOverMs);
       this.#tookOverMs = undefined;
     }
     if (!this.#isSpread) return;
