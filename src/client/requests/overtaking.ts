@@ -7,6 +7,10 @@ import { RecentPeak } from '../../common/timing/recent-peak.ts';
  * Large values, contested registers and regions are overtaken honestly. Such a request stays open, and its answer raises
  * the time that later ones get. A wrong guess costs one more message, and a missed loss waits for its timer.
  *
+ * A member that is cut off from the others answers late too: it gives up, or hears of the decision that the repeat has
+ * brought about. So late answers teach nothing while most overdue requests get none. Nor do those to repeats, which may
+ * have had to beat the rounds of that member.
+ *
  * Names with different first tokens may belong to different groups, of which one is far away or stalled. So they are
  * evidence for each other only while repeats get answers.
  */
@@ -15,6 +19,8 @@ import { RecentPeak } from '../../common/timing/recent-peak.ts';
 const LOST_MS_MIN = 20;
 const LOST_FACTOR = 4;
 const HALF_LIFE_MS = 5_000;
+/** After many requests that were really lost, it takes this many late answers to believe in them again. */
+const UNANSWERED_MAX = 4;
 /** The further time for the calls and bytes of a message. A large one takes longer, and its repeat is costly. */
 const CALL_MS = 1;
 const BYTES_PER_MS = 1_024;
@@ -62,6 +68,8 @@ export class Overtaking {
   #lossMs = Number.NEGATIVE_INFINITY;
   /** When a repeat was last answered. */
   #recoveryMs = Number.NEGATIVE_INFINITY;
+  /** The overdue first attempts that have ended without an answer lately, less those that got one. */
+  #unanswered = 0;
 
   /** The age at which a request is probably lost, while others are being lost. Otherwise infinite. */
   get suspectAfterMs(): number {
@@ -76,14 +84,14 @@ export class Overtaking {
     return ({ sentMs, calls, bytes }, onLost) => {
       const request = { name, sentMs, slackMs: calls * CALL_MS + bytes / BYTES_PER_MS, onLost };
       this.#requests.add(request);
-      const stop = () => void this.#requests.delete(request);
       return {
-        stop,
+        stop: () => void this.#requests.delete(request),
         end: (answer, isFirst) => {
-          stop();
+          const wasOverdue = !this.#requests.delete(request);
+          if (wasOverdue && isFirst) this.#countOverdue(answer !== undefined);
           if (answer === undefined) return;
           if (!isFirst) this.#recoveryMs = performance.now();
-          this.noteAnswer(request, isFirst && answer.some(neededMajority));
+          else if (!wasOverdue || this.#unanswered === 0) this.noteAnswer(request, answer.some(neededMajority));
         },
       };
     };
@@ -98,6 +106,10 @@ export class Overtaking {
       this.#overtakerTookMs = nowMs - sentMs;
       if (this.#requests.size > 0) this.#findLost(name, nowMs);
     }
+  }
+
+  #countOverdue(isAnswered: boolean): void {
+    this.#unanswered = isAnswered ? Math.max(0, this.#unanswered - 1) : Math.min(UNANSWERED_MAX, this.#unanswered + 1);
   }
 
   #findLost(overtaker: string, nowMs: number): void {
