@@ -141,6 +141,15 @@ export class Client implements RegisterClient {
     return outgoing.bytes;
   }
 
+  async decode(name: string, bytes: Uint8Array): Promise<unknown> {
+    this.#assertCall(name, {});
+    if (!ArrayBuffer.isView(bytes)) assertFine('The argument bytes must be a Uint8Array.');
+    // The value may be these bytes, or a view of them.
+    const own = new Uint8Array(bytes);
+    const value = this.#decode(own);
+    return this.#shape === undefined ? value : await fitted(this.#shape.schema, { name, value, bytes: own });
+  }
+
   async find(name: string, options: CallOptions = {}): Promise<Decided | undefined> {
     this.#assertCall(name, options);
     const answer = await this.#shared.operations.read(name, options);

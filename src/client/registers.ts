@@ -199,6 +199,14 @@ export interface ClientMethods<Input = unknown, Value = unknown> {
   encodeExactly(name: string, value: Input, options?: { readonly mayConvert?: boolean }): Promise<Uint8Array>;
 
   /**
+   * Returns a new copy of the value that `read` would return for the bytes of a register. It sends nothing.
+   * @throws ValueError if the value does not match the schema.
+   * @example
+   * const order = await registers.decode('orders.17', bytes);
+   */
+  decode(name: string, bytes: Uint8Array): Promise<Value>;
+
+  /**
    * Closes names for ever, and has their values erased. It cannot be undone, and repeating it is harmless.
    * @throws BadInputError for an invalid name or mark, an unknown option, or `before` or `keep` set to `undefined`;
    * for the first time mark of a name, if it would erase random ids by chance; and for a time mark or `keep` of a scope

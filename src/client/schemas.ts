@@ -91,7 +91,10 @@ function awaitClockTick(): void {
  * Returns the output of the schema for the value of a register.
  * @throws ValueError if the value does not match.
  */
-export async function fitted(schema: StandardSchema, { name, value, bytes }: Decided): Promise<unknown> {
+export async function fitted(
+  schema: StandardSchema,
+  { name, value, bytes }: Pick<Decided, 'name' | 'value' | 'bytes'>,
+): Promise<unknown> {
   const validated = await schema['~standard'].validate(value);
   if (validated.issues === undefined) return validated.value;
   const why = `Register ${name} has a value that does not fit the schema: ${sentenceOf(validated.issues)} The error has its bytes.`;
