@@ -77,7 +77,7 @@ async function write(name: string, text: string, flags: WriteFlags): Promise<num
   });
 }
 
-async function readInput(): Promise<Buffer> {
+export async function readInput(): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of process.stdin as AsyncIterable<Buffer>) {

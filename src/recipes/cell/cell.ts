@@ -104,7 +104,7 @@ export class Cell<Value> {
   }
 
   async *#follow(call: CellOptions): AsyncGenerator<CellState<Value>, void> {
-    const persist = (find: () => Promise<Version>) => repeated(find, () => true);
+    const persist = (find: () => Promise<Version>) => repeated(find, () => !call.signal?.aborted);
     for (;;) {
       const latest = await persist(() => this.#chain.latest(call));
       yield { version: latest.number, value: await this.#valueIn(latest) };

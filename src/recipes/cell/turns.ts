@@ -1,4 +1,4 @@
-import { type RegisterClient, SteleError } from '../../index.ts';
+import type { RegisterClient } from '../../index.ts';
 import type { Chain } from './chain.ts';
 import { bytesOfNote, noteIn } from './notes.ts';
 
@@ -62,6 +62,5 @@ export class Turns {
   }
 }
 
-function ignoreFailure(error: unknown): undefined {
-  if (!SteleError.is(error)) throw error;
-}
+/** The write of the version meets the same failure, and reports it. */
+const ignoreFailure = () => undefined;
