@@ -75,7 +75,10 @@ interface CellFlags extends ServiceFlags {
 }
 
 export function addCellCommand(program: Command): void {
-  const cell = program.command('cell').description('Get, set or follow a value that changes').addHelpText('after', MORE);
+  const cell = program
+    .command('cell')
+    .description('Get, set or follow a value that changes')
+    .addHelpText('after', MORE);
   const add = (verb: string, description: string, more: string) =>
     cell
       .command(verb)
@@ -89,7 +92,9 @@ export function addCellCommand(program: Command): void {
     .argument('<value>', 'the value; - reads standard input')
     .option('--if-version <n>', 'set it only if this is the latest version', wholeNumber(0, Number.MAX_SAFE_INTEGER))
     .action(action(EXIT.unavailable, set));
-  add('follow', 'Print the value of a cell whenever it changes', MORE_OF_FOLLOW).action(action(EXIT.unavailable, follow));
+  add('follow', 'Print the value of a cell whenever it changes', MORE_OF_FOLLOW).action(
+    action(EXIT.unavailable, follow),
+  );
   for (const command of cell.commands) addServiceFlags(command);
 }
 
@@ -107,7 +112,9 @@ async function set(name: string, text: string, flags: CellFlags): Promise<number
   const { ifVersion } = flags;
   const value = text === '-' ? await readInput() : Buffer.from(text);
   return await withCell(name, flags, async (cell) => {
-    const isSet = await (ifVersion === undefined ? cell.set(value).then(() => true) : cell.compareAndSet(ifVersion, value));
+    const isSet = await (ifVersion === undefined
+      ? cell.set(value).then(() => true)
+      : cell.compareAndSet(ifVersion, value));
     if (flags.json) await printLine(JSON.stringify({ cell: name, outcome: isSet ? 'set' : 'lost' }));
     else say(isSet ? `set: ${name} has this value` : `lost: the latest version of ${name} is not ${ifVersion}`);
     return isSet ? EXIT.ok : EXIT.otherwise;
@@ -119,7 +126,8 @@ function follow(name: string, flags: CellFlags): Promise<number> {
   onReaderGone(() => request(END_OF_OUTPUT));
   return withCell(name, flags, async (cell) => {
     try {
-      for await (const state of cell.follow({ signal })) await printLine(flags.json ? jsonOf(name, state) : lineOf(state));
+      for await (const state of cell.follow({ signal }))
+        await printLine(flags.json ? jsonOf(name, state) : lineOf(state));
     } catch (error) {
       if (!signal.aborted) throw error;
     }

@@ -35,12 +35,17 @@ export class Cell<Value> {
   /** A name for the codec and the schema, before the version of a value is known. */
   readonly #anyName: string;
 
-  /** @param name a name of a register, with at most 238 characters. */
+  /**
+   * @param name a name of a register, with at most 238 characters.
+   * @throws BadInputError
+   */
   constructor(registers: RegisterClient, name: string) {
     this.#registers = registers;
     this.#chain = new Chain(registers, name);
     this.#updater = new Updater(registers, this.#chain);
     this.#anyName = this.#chain.nameOf(1);
+    // A list sends nothing before its loop, but refuses a name that is ill-formed or outside the scope of `typed`.
+    registers.list(this.#anyName);
   }
 
   /**
@@ -125,7 +130,8 @@ export class Cell<Value> {
     const { name } = this.#chain;
     const { number } = await this.#chain.latest(call);
     const mark = before ?? number;
-    if (mark > number) throw new BadInputError(`The cell ${name} has version ${number}, so it was not trimmed to ${mark}.`);
+    if (mark > number)
+      throw new BadInputError(`The cell ${name} has version ${number}, so it was not trimmed to ${mark}.`);
     if (mark > 1) await this.#registers.retire(name, { ...call, before: mark });
   }
 

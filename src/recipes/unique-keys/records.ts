@@ -16,27 +16,22 @@ export type Holdings = Readonly<Record<string, number>>;
 
 /** Returns undefined for a key that nobody has asked for. */
 export function intentIn(key: Chain, version: Version): Intent | undefined {
-  return parsed(key, version, 'an intent of UniqueKeys', (note): note is Intent => {
-    return typeof note.owner === 'string' && isVersion(note.version);
-  });
+  const isIntent = (note: Fields) => typeof note.owner === 'string' && isVersion(note.version);
+  return parsed<Intent>(key, version, 'an intent of UniqueKeys', isIntent);
 }
 
 export function holdingsIn(record: Chain, version: Version): Holdings {
-  const isHoldings = (note: object): note is Holdings => Object.values(note).every(isVersion);
-  return parsed(record, version, 'a record of UniqueKeys', isHoldings) ?? {};
+  return parsed<Holdings>(record, version, 'a record of UniqueKeys', (note) => Object.values(note).every(isVersion)) ?? {};
 }
 
-function parsed<Note>(
-  chain: Chain,
-  { number, bytes }: Version,
-  expected: string,
-  fits: (note: Record<string, unknown>) => note is Record<string, unknown> & Note,
-): Note | undefined {
+type Fields = Readonly<Record<string, unknown>>;
+
+function parsed<Note>(chain: Chain, { number, bytes }: Version, expected: string, fits: (note: Fields) => boolean) {
   if (number === 0) return undefined;
   const name = chain.nameOf(number);
   if (bytes === undefined) throw new RetiredError(name);
-  const note = noteIn(bytes) as Record<string, unknown>;
-  if (Object(note) === note && !Array.isArray(note) && fits(note)) return note;
+  const note = noteIn(bytes);
+  if (Object(note) === note && !Array.isArray(note) && fits(note as Fields)) return note as Note;
   throw foreignValue({ name, bytes }, expected);
 }
 

@@ -54,7 +54,8 @@ export class Scope {
         : (await this.#registers.write(name, bytesOfNote(own), call)).bytes;
     if (bytes === undefined) return false;
     const recorded = noteIn(bytes);
-    if (typeof recorded !== 'string' || !HASH.test(recorded)) throw foreignValue({ name, bytes }, 'the hash of a secret');
+    if (typeof recorded !== 'string' || !HASH.test(recorded))
+      throw foreignValue({ name, bytes }, 'the hash of a secret');
     if (recorded !== own) {
       throw new BadInputError(
         `The option secret differs from that of the first call in the scope ${this.#name}. Pass the same one, or none if that had none. Nothing was changed.`,

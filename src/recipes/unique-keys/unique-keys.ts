@@ -93,7 +93,10 @@ interface Try {
 }
 
 /** Tries to write the next record of an owner. Returns undefined if somebody else has written it. */
-async function tryToSet({ owner, record, wanted, patienceMs }: Try, call: CallOptions): Promise<KeysOutcome | undefined> {
+async function tryToSet(
+  { owner, record, wanted, patienceMs }: Try,
+  call: CallOptions,
+): Promise<KeysOutcome | undefined> {
   const looks = Promise.all(wanted.map(async (key) => ({ key, standing: await key.look() })));
   const [latest, seen] = await Promise.all([record.latest(call), looks]);
   const held = holdingsIn(record, latest);

@@ -41,12 +41,15 @@ function update(run: Run, history: Operation<State>[], cell: Cell<string>, token
     if (isRefused(value)) throw new RangeError(value);
     return value + token;
   };
-  const onError = (error: unknown) => (error instanceof RangeError ? { refused: error.message } : Promise.reject(error));
+  const onError = (error: unknown) =>
+    error instanceof RangeError ? { refused: error.message } : Promise.reject(error);
   const call = () => cell.update(change).catch(onError);
   return run.record(history, `update ${token}`, call, (state, outcome) => {
     const { value = '' } = state;
     if (typeof outcome?.result === 'object') return outcome.result.refused === value ? [state] : [];
-    return !isRefused(value) && (outcome?.result ?? value + token) === value + token ? written(state, value + token) : [];
+    return !isRefused(value) && (outcome?.result ?? value + token) === value + token
+      ? written(state, value + token)
+      : [];
   });
 }
 

@@ -1,11 +1,11 @@
-import type { UniqueKeys } from '../../../../src/recipes/index.ts';
 import { fingerprintOfTexts } from '../../../../src/recipes/idempotent/fingerprint.ts';
+import type { UniqueKeys } from '../../../../src/recipes/index.ts';
 import type { Operation } from './linearizable.ts';
 import { type Run, type Scene, Subjects } from './run.ts';
 
 export const NOT_STUCK = 'a key that nobody owns can be taken';
 
-const KEYS = ['a', 'b', 'c', 'd', 'e'];
+const KEYS = ['a', 'b', 'c', 'd'];
 const OWNERS = ['ann', 'bob', 'cy'];
 
 /** The model: the owner of each key, or an empty text. It cannot give a key two owners. */
@@ -40,7 +40,14 @@ export const keysUnderFaults: Scene = async (run) => {
     const { name, history } = subjects.next();
     const unique = new UniqueKeys(registers, name);
     if (dice.chance(0.25)) return await ownerOf(run, history, unique, dice.pick(KEYS));
-    if (dice.chance(0.9)) return await set(run, history, unique, dice.pick(OWNERS), dice.shuffle(KEYS).slice(0, dice.below(4)));
+    if (dice.chance(0.9))
+      return await set(
+        run,
+        history,
+        unique,
+        dice.pick(OWNERS),
+        dice.shuffle(KEYS).slice(0, dice.pick([0, 0, 1, 2, 2, 3])),
+      );
     const [kind, text] = dice.chance(0.5) ? ['key', dice.pick(KEYS)] : ['owner', dice.pick(OWNERS)];
     await new Cell(registers, `${name}._unique.${kind}s.${await fingerprintOfTexts(['', name, kind, text])}`).trim();
   });
@@ -55,7 +62,8 @@ export const keysUnderFaults: Scene = async (run) => {
       if (owner === undefined && !isOurs) run.flag(NOT_STUCK, `${key} of ${name}`);
     }
     for (const owner of OWNERS) await set(run, history, unique, owner, []);
-    if (!(await set(run, history, unique, 'newcomer', KEYS)).isOurs) run.flag(NOT_STUCK, `after the releases in ${name}`);
+    if (!(await set(run, history, unique, 'newcomer', KEYS)).isOurs)
+      run.flag(NOT_STUCK, `after the releases in ${name}`);
     run.check(history, Array(KEYS.length).fill(''));
   }
 };

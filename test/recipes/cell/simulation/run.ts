@@ -20,6 +20,8 @@ const RUN_MS_MAX = 300_000;
 const FAULTY_MS = 12_000;
 const PROCESSES = 3;
 const CALLERS = 2;
+/** All callers begin at about the same moments, so that their calls collide. */
+const BEAT_MS = 250;
 /** Short, so that many outcomes are unknown. */
 const TIMEOUT_MS = 600;
 
@@ -71,11 +73,12 @@ export class Run {
     const { dice, timeline } = world;
     const endMs = timeline.nowMs + FAULTY_MS;
     const busy = new Set<VirtualProcess>();
+    const untilBeat = () => sleep(BEAT_MS - (timeline.nowMs % BEAT_MS) + dice.wait(2 * world.wayMs));
     const start = () => {
       this.#processes += 1;
       const process = world.spawn(`c${this.#processes}`);
       const loop = async (call: () => Promise<unknown>) => {
-        for (; timeline.nowMs < endMs; await sleep(dice.wait(120))) await call().catch(this.#onError);
+        for (; timeline.nowMs < endMs; await untilBeat()) await call().catch(this.#onError);
       };
       const serve = async () => {
         const call = service(await this.connect(TIMEOUT_MS));

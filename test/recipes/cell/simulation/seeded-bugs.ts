@@ -61,7 +61,11 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
   {
     name: 'an intent that counts without its record, as a plain claim does',
     ...OF_KEYS,
-    edit: ['unique-keys/key.ts', '[this.hash] === number)', '[this.hash] === number || intent.version > latest.number)'],
+    edit: [
+      'unique-keys/key.ts',
+      '[this.hash] === number)',
+      '[this.hash] === number || intent.version > latest.number)',
+    ],
   },
   {
     name: 'a crashed owner that nobody aborts',
@@ -98,7 +102,10 @@ export function sourceWith({ name, edit: [file, from, to] }: SeededBug): { path:
 async function recipesWith(bug: SeededBug): Promise<Recipes> {
   const { path, contents } = sourceWith(bug);
   const { outputFiles } = await build({
-    stdin: { contents: "export * from './cell/cell.ts'; export * from './unique-keys/unique-keys.ts';", resolveDir: RECIPES },
+    stdin: {
+      contents: "export * from './cell/cell.ts'; export * from './unique-keys/unique-keys.ts';",
+      resolveDir: RECIPES,
+    },
     bundle: true,
     format: 'esm',
     write: false,
