@@ -21,7 +21,9 @@ export function intentIn(key: Chain, version: Version): Intent | undefined {
 }
 
 export function holdingsIn(record: Chain, version: Version): Holdings {
-  return parsed<Holdings>(record, version, 'a record of UniqueKeys', (note) => Object.values(note).every(isVersion)) ?? {};
+  return (
+    parsed<Holdings>(record, version, 'a record of UniqueKeys', (note) => Object.values(note).every(isVersion)) ?? {}
+  );
 }
 
 type Fields = Readonly<Record<string, unknown>>;

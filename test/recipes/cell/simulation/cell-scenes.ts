@@ -57,7 +57,7 @@ function update(run: Run, history: Operation<State>[], cell: Cell<string>, token
 export const cellsUnderFaults: Scene = async (run) => {
   const { dice, registers: names } = run.world;
   const { Cell } = run.recipes;
-  const subjects = new Subjects<State>(run);
+  const subjects = new Subjects<State>(run, 36);
   const followed = `${names.prefix}.followed`;
   const director = await run.connect();
   const seen: number[] = [];

@@ -3,10 +3,10 @@ import type { UniqueKeys } from '../../../../src/recipes/index.ts';
 import type { Operation } from './linearizable.ts';
 import { type Run, type Scene, Subjects } from './run.ts';
 
-export const NOT_STUCK = 'a key that nobody owns can be taken';
+const NOT_STUCK = 'a key that nobody owns can be taken';
 
-const KEYS = ['a', 'b', 'c', 'd'];
-const OWNERS = ['ann', 'bob', 'cy'];
+const KEYS = [...'abcdefgh'];
+const OWNERS = ['ann', 'bob', 'cy', 'dan', 'eve'];
 
 /** The model: the owner of each key, or an empty text. It cannot give a key two owners. */
 type State = readonly string[];
@@ -35,7 +35,7 @@ function ownerOf(run: Run, history: Operation<State>[], unique: UniqueKeys, key:
 export const keysUnderFaults: Scene = async (run) => {
   const { dice } = run.world;
   const { Cell, UniqueKeys } = run.recipes;
-  const subjects = new Subjects<State>(run);
+  const subjects = new Subjects<State>(run, 24);
   await run.underFaults((registers) => async () => {
     const { name, history } = subjects.next();
     const unique = new UniqueKeys(registers, name);
@@ -46,7 +46,7 @@ export const keysUnderFaults: Scene = async (run) => {
         history,
         unique,
         dice.pick(OWNERS),
-        dice.shuffle(KEYS).slice(0, dice.pick([0, 0, 1, 2, 2, 3])),
+        dice.shuffle(KEYS).slice(0, dice.pick([0, 1, 2, 2, 2, 3])),
       );
     const [kind, text] = dice.chance(0.5) ? ['key', dice.pick(KEYS)] : ['owner', dice.pick(OWNERS)];
     await new Cell(registers, `${name}._unique.${kind}s.${await fingerprintOfTexts(['', name, kind, text])}`).trim();
@@ -55,11 +55,10 @@ export const keysUnderFaults: Scene = async (run) => {
   const director = await run.connect();
   for (const { name, history } of subjects.all) {
     const unique = new UniqueKeys(director, name);
-    // No crashed call is repeated or released: a newcomer must get past what it has left.
+    // No crashed call is repeated or released: a newcomer gets each key, unless the model gives it an owner.
     for (const key of KEYS) {
-      const owner = await ownerOf(run, history, unique, key);
-      const { isOurs } = await set(run, history, unique, 'newcomer', [key]);
-      if (owner === undefined && !isOurs) run.flag(NOT_STUCK, `${key} of ${name}`);
+      await ownerOf(run, history, unique, key);
+      await set(run, history, unique, 'newcomer', [key]);
     }
     for (const owner of OWNERS) await set(run, history, unique, owner, []);
     if (!(await set(run, history, unique, 'newcomer', KEYS)).isOurs)

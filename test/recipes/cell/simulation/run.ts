@@ -175,15 +175,17 @@ export class Run {
 export class Subjects<State> {
   readonly all: { readonly name: string; readonly history: Operation<State>[] }[] = [];
   readonly #prefix: string;
+  readonly #callsEach: number;
   #calls = 0;
 
-  constructor({ world }: Run) {
+  constructor({ world }: Run, callsEach: number) {
+    this.#callsEach = callsEach;
     this.#prefix = world.registers.prefix;
   }
 
   /** Returns the subject for a call, and a number that no other call has. */
   next(): Subjects<State>['all'][number] & { readonly call: number } {
-    const at = Math.floor(this.#calls++ / 36);
+    const at = Math.floor(this.#calls++ / this.#callsEach);
     const subject = this.all[at] ?? { name: `${this.#prefix}.s${at}`, history: [] };
     this.all[at] = subject;
     return { ...subject, call: this.#calls };

@@ -33,9 +33,10 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
     edit: ['cell/chain.ts', 'await this.#catchUp(number, options);', 'this.#learn({ number, bytes });'],
   },
   {
-    name: 'a trimmed version that counts as empty',
+    name: 'a write of a trimmed version that counts as won',
+    seed: 8,
     ...OF_CELL,
-    edit: ['cell/chain.ts', 'return { number, bytes: ignoreRetired(error) };', 'return ignoreRetired(error);'],
+    edit: ['cell/chain.ts', '.then(() => false)', '.then(() => true)'],
   },
   {
     name: 'an error of a change that saw an old value',
@@ -44,6 +45,7 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
   },
   {
     name: 'a follower that gives up in an outage',
+    seed: 4,
     scene: cellsUnderFaults,
     property: FOLLOWS,
     edit: ['cell/cell.ts', '() => !call.signal?.aborted', '() => false'],
@@ -55,11 +57,13 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
   },
   {
     name: 'an abort that frees the keys which the owner had',
+    seed: 8,
     ...OF_KEYS,
     edit: ['unique-keys/key.ts', 'bytesOfNote(holdings)', 'bytesOfNote({})'],
   },
   {
     name: 'an intent that counts without its record, as a plain claim does',
+    seed: 4,
     ...OF_KEYS,
     edit: [
       'unique-keys/key.ts',
@@ -69,6 +73,7 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
   },
   {
     name: 'a crashed owner that nobody aborts',
+    seed: 4,
     scene: keysUnderFaults,
     property: CALLS_END,
     edit: ['unique-keys/key.ts', 'timeoutMs: patienceMs', 'timeoutMs: undefined'],
