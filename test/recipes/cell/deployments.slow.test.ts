@@ -5,6 +5,7 @@ import { createNode, initStore } from '../../../src/node/index.ts';
 import { Cell, UniqueKeys } from '../../../src/recipes/index.ts';
 import { startGroups } from '../../support/groups.ts';
 import { temporaryDirectory } from '../../support/host.ts';
+import { longTest } from '../../support/long.ts';
 import { PATIENT } from '../../support/patient.ts';
 import { SecuredNats } from '../../support/secured-nats.ts';
 import { undo } from '../../support/undo.ts';
@@ -45,7 +46,7 @@ test('the shipped role writer may do all but trim, and the role reader may read'
   expect(await new UniqueKeys(reader, 'orders', { secret: 'pepper' }).ownerOf('x')).toBeUndefined();
 });
 
-test('both recipes work with groups, and stay in one', async () => {
+longTest('both recipes work with groups, and stay in one', async () => {
   const groups = await startGroups();
   undo.add(() => groups.stop());
   const registers = createRegisters(groups.connection, PATIENT);
