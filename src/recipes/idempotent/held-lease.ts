@@ -5,9 +5,9 @@ import { decidedWithin, joinLine, type Steps } from './steps.ts';
 type Timer = ReturnType<typeof setTimeout>;
 
 /** The time before a runner listens for the question, so that quick handlers cost no subscription, even under load. */
-const LISTEN_AFTER_MS = 300;
+export const LISTEN_AFTER_MS = 300;
 /** A lease outlasts the loss of one renewal. */
-const RENEWALS_A_TERM = 3;
+export const RENEWALS_A_TERM = 3;
 /** After an outage, a renewal should come before the retries that have waited for its end. */
 const RETRY_MS_MAX = 500;
 

@@ -52,13 +52,14 @@ export async function leaseLeftMs(steps: Steps, claim: ClaimStep): Promise<numbe
   return latest.name === term.name ? 0 : Math.max(1, leftAtMostMs(latest));
 }
 
-async function termLeftMs(registers: Registers, term: Term): Promise<number> {
+/** Returns the time before a term is over. 0 if it is. */
+export async function termLeftMs(registers: Registers, term: Term, signal?: AbortSignal): Promise<number> {
   const atMostMs = leftAtMostMs(term);
   if (atMostMs <= 0) return 0;
   const byWallClockMs = term.startedMs + term.leaseMs - Date.now();
   if (byWallClockMs > 0) return Math.min(byWallClockMs, atMostMs);
-  await registers.write(`${term.name}.asked`, NOTHING);
-  const alive = await decidedWithin(registers, `${term.name}.alive`, Math.min(ANSWER_MS, atMostMs));
+  await registers.write(`${term.name}.asked`, NOTHING, { signal });
+  const alive = await decidedWithin(registers, `${term.name}.alive`, Math.min(ANSWER_MS, atMostMs), signal);
   return alive === undefined ? 0 : Math.max(0, leftAtMostMs(term));
 }
 

@@ -56,7 +56,7 @@ export interface IdempotentOutcome<Result> extends Pick<IdempotentRun, 'attempt'
 }
 
 /** Leaves room in the 255 bytes of a name for a time, a hash and a step. */
-const SCOPE = /^(?!_)(?=.{1,160}$)[\w=/-]+(\.[\w=/-]+)*$/;
+export const SCOPE = /^(?!_)(?=.{1,160}$)[\w=/-]+(\.[\w=/-]+)*$/;
 const DURATION_MS_MAX = 2_147_483_647;
 
 /** The defaults of `leaseMs` and `leaseMsMax`. */

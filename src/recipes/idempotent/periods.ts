@@ -38,10 +38,15 @@ export function escapesStrictMarks(key: string, timeMs: number): boolean {
   return timeMs < FIRST_ID_MS || (/[A-Z]/.test(key) && /[a-z]/.test(key)) || /^\d+$/.test(key);
 }
 
+/** Returns the length of a period. */
+export function periodMsOf(keepMs: number): number {
+  return keepMs + Math.min(keepMs, MARGIN_MS);
+}
+
 /** Returns the tokens of the present period and the next. Their times are the margin after their ends. */
 export function periodsAt(nowMs: number, keepMs: number): readonly [string, string] {
-  const marginMs = Math.min(keepMs, MARGIN_MS);
-  const periodMs = keepMs + marginMs;
+  const periodMs = periodMsOf(keepMs);
+  const marginMs = periodMs - keepMs;
   const endMs = (Math.floor(nowMs / periodMs) + 1) * periodMs;
   return [tokenOf(endMs + marginMs), tokenOf(endMs + periodMs + marginMs)];
 }

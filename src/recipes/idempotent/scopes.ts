@@ -1,9 +1,9 @@
-import { LRUCache } from 'lru-cache';
-import { BadInputError, RefusedError, type RegisterClient, type Registers } from '../../index.ts';
+import { BadInputError, type RegisterClient, type Registers } from '../../index.ts';
 import { clientOf } from '../doubles.ts';
-import { ignoreRetired, isRetired } from '../retired.ts';
+import { ignoreRetired } from '../retired.ts';
 import { warnOnce } from '../warnings.ts';
-import { keepMsOf, type Scope } from './options.ts';
+import type { Scope } from './options.ts';
+import { described, hasMark, isSameKeep, ScopeChecks, withAdviceOnRule } from './scope-checks.ts';
 import { hasPermanentKeys, type OtherUse, otherKeysIn } from './unrecorded-scopes.ts';
 
 /*
@@ -32,12 +32,8 @@ export interface Layout extends Scope {
 type Role = 'present' | 'earlier';
 
 const NESTED = 'nested';
-/** A month that every time mark covers. */
-const LONG_AGO = '1970-01';
-const SCOPES_REMEMBERED = 10_000;
 
-/** The scopes of each client that have passed the check, or are being checked. */
-const checks = new WeakMap<Registers, LRUCache<string, Promise<Layout>>>();
+const checks = new ScopeChecks<Layout>();
 
 /**
  * Returns the layout of a scope, and makes sure that the members retire its old keys. After one success it sends nothing.
@@ -45,17 +41,9 @@ const checks = new WeakMap<Registers, LRUCache<string, Promise<Layout>>>();
  * @throws the errors of `RegisterClient.retire`.
  */
 export function ensureScope(registers: Registers, { scope, keep }: Scope, role: Role): Promise<Layout> {
-  // With `max`, each client would reserve the room for all scopes at once.
-  const scopes = checks.get(registers) ?? new LRUCache({ maxSize: SCOPES_REMEMBERED, sizeCalculation: () => 1 });
-  const use = `${scope} ${keep} ${role}`;
-  const known = scopes.get(use);
-  if (known !== undefined) return known;
-  const checking = check(clientOf(registers)?.untyped(), { scope, keep }, role).catch((error: unknown) => {
-    scopes.delete(use);
-    throw error;
-  });
-  checks.set(registers, scopes.set(use, checking));
-  return checking;
+  return checks.once(registers, `${scope} ${keep} ${role}`, () =>
+    check(clientOf(registers)?.untyped(), { scope, keep }, role),
+  );
 }
 
 async function check(client: RegisterClient | undefined, wanted: Scope, role: Role): Promise<Layout> {
@@ -114,9 +102,7 @@ async function setRules(client: RegisterClient, scope: string, keep: string): Pr
     await client.retire(recordOf(scope));
     await client.retire(rootOf(scope), { keep });
   } catch (error) {
-    if (!RefusedError.is(error) || error.status !== 403) throw error;
-    const sentence = `The handler did not run: the option keep needs a rule that this user may not set. Ask an operator to run "stele retire ${rootOf(scope)} --keep ${keep}".`;
-    throw new RefusedError(403, sentence, error);
+    throw withAdviceOnRule(error, 'The handler', rootOf(scope), keep);
   }
 }
 
@@ -146,13 +132,9 @@ function propose(client: RegisterClient, scope: string, record: string): Promise
 }
 
 const nestedIfRetired = (error: unknown) => ignoreRetired(error) ?? NESTED;
-const hasMark = (client: RegisterClient, name: string) => isRetired(client.read(`${name}.${LONG_AGO}`));
 const flat = ({ scope, keep }: Scope): Layout => ({ scope, keep, root: scope });
 const rootOf = (scope: string) => `${scope}._keys`;
 const recordOf = (scope: string) => `${scope}.idempotency.keep`;
-const isSameKeep = (keep: string | undefined, other: string) =>
-  keep !== undefined && keepMsOf(keep) === keepMsOf(other);
-const described = (keep: string | undefined) => (keep === undefined ? 'without keep' : `with keep "${keep}"`);
 const spelled = ({ scope, keep }: Scope) => `{ scope: "${scope}"${keep === undefined ? '' : `, keep: "${keep}"`} }`;
 const bytesOf = (text?: string) => new TextEncoder().encode(text);
 const textOf = (bytes: Uint8Array) => new TextDecoder().decode(bytes);

@@ -1,8 +1,9 @@
-import { type PingOutcome, type RegisterClient, SteleError } from '../../index.ts';
+import type { PingOutcome, RegisterClient } from '../../index.ts';
 import { endOf } from '../ends.ts';
 import { nameOf } from '../leader.ts';
 import { ignoreRetired } from '../retired.ts';
 import { warnOnce } from '../warnings.ts';
+import { mayPass, persist } from './persist.ts';
 import { never, race, sleep } from './tasks.ts';
 
 /** The longest lease. Every release must assume it of a term that is retired, so it can never be raised. */
@@ -18,8 +19,7 @@ type Note = 'began' | 'ended' | `${'asked' | 'alive'}-${number}`;
 
 type Signal = AbortSignal | undefined;
 
-const RETRY_MS = 50;
-const QUICK_MS_MAX = 3_000;
+export const QUICK_MS_MAX = 3_000;
 const NOTHING = new Uint8Array();
 const CANDIDATE = /^lead\/[0-9a-f]{32}\/([1-9]\d{2,4})ms$/;
 
@@ -133,22 +133,4 @@ export class Election {
   #nameOf(epoch: number, note?: Note): string {
     return note === undefined ? nameOf(this.name, epoch) : `${nameOf(this.name, epoch)}.${note}`;
   }
-}
-
-/** Repeats a call until it succeeds, the signal aborts, or it fails in a way that another try cannot mend. */
-async function persist<Result>(call: () => Promise<Result>, signal: Signal): Promise<Result> {
-  for (;;) {
-    try {
-      return await call();
-    } catch (error) {
-      signal?.throwIfAborted();
-      if (!mayPass(error)) throw error;
-    }
-    await sleep(RETRY_MS, signal);
-  }
-}
-
-function mayPass(error: unknown): error is SteleError {
-  // A client that may not subscribe to its inbox gets no answers, and its errors count as retryable.
-  return SteleError.is(error) && error.isRetryable && !/Permissions Violation for Subscription/.test(`${error.cause}`);
 }

@@ -26,7 +26,7 @@ export interface LeadOptions {
 type Work<Result> = (term: OwnTerm) => Result | Promise<Result>;
 
 /** NATS can send requests to a frozen member for 12 seconds, with the pings of `deploy/nats`. */
-const LEASE_MS = 15_000;
+export const LEASE_MS = 15_000;
 const LEASE_MS_MIN = 100;
 /** Leaves room for the names below it. */
 const ELECTION_LENGTH_MAX = 200;
@@ -67,9 +67,14 @@ function electionOf(registers: Registers, name: string, { leaseMs = LEASE_MS }: 
   if (client?.ping === undefined) refuse('The argument registers', registers, 'from createRegisters or stele/testing');
   assertText('The name of the election', name);
   if (name.length > ELECTION_LENGTH_MAX) refuse('The election', name, `at most ${ELECTION_LENGTH_MAX} characters long`);
-  if (!Number.isInteger(leaseMs) || leaseMs < LEASE_MS_MIN || leaseMs > LEASE_MS_MAX)
-    refuse('The option leaseMs', leaseMs, `a whole number of milliseconds from ${LEASE_MS_MIN} to ${LEASE_MS_MAX}`);
+  assertLeaseMs(leaseMs);
   return new Election(client.untyped(), name, leaseMs);
+}
+
+/** @throws BadInputError unless the option is the length of a lease. */
+export function assertLeaseMs(leaseMs: number): void {
+  if (Number.isInteger(leaseMs) && leaseMs >= LEASE_MS_MIN && leaseMs <= LEASE_MS_MAX) return;
+  refuse('The option leaseMs', leaseMs, `a whole number of milliseconds from ${LEASE_MS_MIN} to ${LEASE_MS_MAX}`);
 }
 
 async function campaign<Result>(election: Election, work: Work<Result>, stop: AbortSignal): Promise<Result> {

@@ -16,9 +16,9 @@ import { race, sleep } from './tasks.ts';
  */
 
 /** The winner waits this much longer than a lease, because its clock may be faster than that of the earlier leader. */
-const DRIFT_FACTOR = 1.01;
+export const DRIFT_FACTOR = 1.01;
 /** The share of a lease after which the work is told to stop. It has the rest to do so. */
-const WORKING_SHARE = 0.95;
+export const WORKING_SHARE = 0.95;
 const RENEWAL_MS_MAX = 500;
 const RENEWALS_A_LEASE_MIN = 5;
 

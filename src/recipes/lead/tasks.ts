@@ -46,7 +46,7 @@ export function link(controller: AbortController, signal: AbortSignal | undefine
 }
 
 /** Calls back when a signal aborts. All callbacks share one listener, because Node warns of more than ten. */
-function onAbort(signal: AbortSignal | undefined, callback: () => void): () => void {
+export function onAbort(signal: AbortSignal | undefined, callback: () => void): () => void {
   if (signal === undefined) return () => undefined;
   const { callbacks, callAll } = listenerOf.get(signal) ?? createListener(signal);
   if (callbacks.size === 0) signal.addEventListener('abort', callAll);
