@@ -11,9 +11,8 @@ import { ensureScope } from './scope.ts';
 import { Ticket } from './ticket.ts';
 import { Wait } from './wait.ts';
 
-/** The races for the next number that a caller loses before it leaps ahead. */
-const LOSSES_BEFORE_LEAP = 2;
-const LEAP_MAX = 256;
+/** Far more tickets than others can take in one round trip of a caller. */
+const LEAP_MAX = 65_536;
 /** Leaves room for a write that was in doubt, and a move. */
 const SLOW_RENEWALS_MAX = 3;
 
@@ -76,8 +75,8 @@ export class Taking {
   }
 
   /**
-   * Takes a ticket. A slow caller would lose every race for the next number to a fast one. So after some losses it takes
-   * a number ever further ahead, which the other then runs into.
+   * Takes a ticket. After a first loss, the caller searches for the last one. But a slow caller would lose every race
+   * for the next number to a fast one. So after that it leaps ever further ahead, and the other runs into its ticket.
    */
   async #draw(queue: Queue): Promise<Ticket | undefined> {
     const { signal, leaseMs, untilMs } = this.#settings;
@@ -85,7 +84,7 @@ export class Taking {
       // A caller that cannot wait stays out of the queue, where it would only hinder others.
       const mustLook = queue.last > queue.ended && performance.now() >= untilMs;
       if (mustLook && !(await this.#look(queue))) return undefined;
-      const leap = Math.floor(Math.random() * Math.min(LEAP_MAX, 2 ** (losses - LOSSES_BEFORE_LEAP)));
+      const leap = Math.floor(Math.random() * Math.min(LEAP_MAX, 2 ** (losses - 1)));
       const number = queue.last + 1 + leap;
       const ticket = new Ticket(queue, number, this.#line.lines.newId(), leaseMs);
       this.#tickets.push(ticket);
@@ -93,6 +92,7 @@ export class Taking {
       queue.last = Math.max(queue.last, number);
       if (isOurs) return ticket;
       this.#tickets.pop();
+      if (losses > 0) continue;
       const end = () => endOf(queue.registers, (taken) => queue.nameOf(taken), number + 1, { signal });
       queue.last = Math.max(queue.last, (await this.#persist(end)) - 1);
     }

@@ -13,7 +13,9 @@ import { bytesOf, type Note, noteIn, type Queue } from './queue.ts';
  * idempotent/lease.ts describes.
  */
 
-/** The error of a caller whose time is up. */
+const VISITS_AT_ONCE_MAX = 256;
+
+/** Returns the error for a caller whose time is up. */
 export function heldError(settings: Settings): LockHeldError {
   const waited = settings.waitMs === 0 ? '' : `, also after a wait of ${settings.waitMs} ms`;
   return new LockHeldError(`${lockIn(settings)} is held by another call${waited}. The work did not run.`);
@@ -38,15 +40,28 @@ export class Wait {
    * @throws LockHeldError once `waitMs` is over.
    */
   async untilFirst(waiter: { ahead: number }): Promise<boolean> {
-    while (waiter.ahead > this.#queue.ended) {
-      const last = this.#lastNotes.get(waiter.ahead) ?? this.#lastNoteOf(waiter.ahead);
-      this.#lastNotes.set(waiter.ahead, last);
-      const note = await last;
+    for (let run = 0; waiter.ahead > this.#queue.ended; ) {
+      // A leap leaves a run of numbers that nobody has taken. The longer it gets, the more are visited at once.
+      const lowest = Math.max(this.#queue.ended + 1, waiter.ahead - Math.min(run, VISITS_AT_ONCE_MAX));
+      for (let ticket = waiter.ahead - 1; ticket >= lowest; ticket -= 1) void this.#visit(ticket);
+      const note = await this.#visit(waiter.ahead);
       if (!('after' in note)) return await this.#queue.follow(note, { signal: this.#signal }).then(() => false);
+      run = note.after === waiter.ahead - 1 ? run + 1 : 0;
       waiter.ahead = note.after;
     }
     waiter.ahead = 0;
     return true;
+  }
+
+  /** Begins to wait for a ticket, unless that has begun. */
+  #visit(ticket: number): Promise<Note> {
+    let last = this.#lastNotes.get(ticket);
+    if (last === undefined) {
+      last = this.#lastNoteOf(ticket);
+      last.catch(() => undefined);
+      this.#lastNotes.set(ticket, last);
+    }
+    return last;
   }
 
   /** Waits until a ticket has ended or moved. Ends it if nobody has taken it, or its lease is over. */

@@ -106,7 +106,7 @@ export class Candidate {
 }
 
 /** Returns a timeline as a clock of another speed shows it. */
-function atRate(timeline: Timeline, rate: number): Timeline {
+export function atRate(timeline: Timeline, rate: number): Timeline {
   const view: Pick<Timeline, 'nowMs' | 'plan' | 'cancel'> = {
     get nowMs() {
       return timeline.nowMs * rate;
