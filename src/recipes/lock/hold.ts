@@ -1,6 +1,7 @@
 import { WORKING_SHARE } from '../lead/lease.ts';
 import { link, never, race, sleep } from '../lead/tasks.ts';
 import { LockLostError } from './errors.ts';
+import type { Line } from './line.ts';
 import { lockIn, type Settings } from './options.ts';
 import type { Ticket } from './ticket.ts';
 
@@ -18,7 +19,7 @@ const NOT_RENEWED = 'its lease could not be renewed in time';
 export class Hold {
   readonly #ticket: Ticket;
   readonly #settings: Settings;
-  readonly #timer: ReturnType<typeof setTimeout>;
+  #timer: ReturnType<typeof setTimeout>;
   #keeping: AbortController | undefined;
   #working: AbortController | undefined;
   #unlink: (() => void) | undefined;
@@ -26,12 +27,18 @@ export class Hold {
   #isOver = false;
 
   /** @param onGone is called if the lock is gone for certain, although the work goes on. */
-  constructor(ticket: Ticket, settings: Settings, onGone: () => void) {
+  constructor(line: Line, ticket: Ticket, settings: Settings, onGone: () => void) {
     this.#ticket = ticket;
     this.#settings = settings;
     const keep = () => {
       this.#keeping = new AbortController();
-      this.#keep(this.#keeping.signal).then(onGone, () => undefined);
+      this.#keep(this.#keeping.signal).then(onGone, (error: unknown) => {
+        if (this.#isOver) return;
+        this.#lose('its lease cannot be renewed', error);
+        line.share(error);
+        this.#timer = setTimeout(onGone, Math.max(0, this.#leftMs(1)));
+        this.#timer.unref?.();
+      });
     };
     this.#timer = setTimeout(keep, Math.max(0, ticket.quietUntilMs - performance.now()));
   }
@@ -56,20 +63,15 @@ export class Hold {
     return this.#loss;
   }
 
-  /** Renews the lease until that cannot succeed, and then waits for its end. Work may ignore its signal, and run on. */
+  /** Renews the lease until another call has taken the lock. That goes on after a lapse: work may ignore its signal. */
   async #keep(stop: AbortSignal): Promise<void> {
     const watchClock = async (signal: AbortSignal) => {
       while (this.#leftMs(WORKING_SHARE) > 0) await sleep(this.#leftMs(WORKING_SHARE), signal);
       this.#lose(NOT_RENEWED);
       return await never(signal);
     };
-    try {
-      await race(stop, watchClock, (signal) => this.#ticket.keepAlive(signal));
-      this.#lose('another call has taken it');
-    } catch (error) {
-      this.#lose('its lease cannot be renewed', error);
-      await sleep(this.#leftMs(1), stop);
-    }
+    await race(stop, watchClock, (signal) => this.#ticket.keepAlive(signal));
+    this.#lose('another call has taken it');
   }
 
   #leftMs(share: number): number {

@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import type { RegisterClient, Registers } from '../../index.ts';
+import { RefusedError, type RegisterClient, type Registers } from '../../index.ts';
 import { untyped } from '../doubles.ts';
 import { TIMER_MS_MAX } from '../in-progress.ts';
 import { onAbort } from '../lead/tasks.ts';
@@ -57,8 +57,8 @@ export class Line {
   isChecked = false;
   #queue: Queue;
   #isBusy = false;
-  /** Wakes each of the calls that wait, in the order of their arrival. */
-  readonly #waiting = new Set<() => void>();
+  /** The calls that wait, in the order of their arrival. */
+  readonly #waiting = new Set<{ wake(): void; fail(error: unknown): void }>();
 
   constructor(lines: Lines, queue: Queue) {
     this.lines = lines;
@@ -82,31 +82,31 @@ export class Line {
 
   /** Makes the next call the first. */
   leave(): void {
-    const [wake] = this.#waiting;
-    if (wake === undefined) this.#isBusy = false;
-    else wake();
+    const [next] = this.#waiting;
+    if (next === undefined) this.#isBusy = false;
+    else next.wake();
+  }
+
+  /** Passes a lasting refusal on to the calls that wait. Otherwise a disposal would wait for each in turn. */
+  share(error: unknown): void {
+    if (RefusedError.is(error) && !error.isRetryable) for (const { fail } of this.#waiting) fail(error);
   }
 
   #wait(settings: Settings): Promise<void> {
     const { signal, untilMs } = settings;
     return new Promise((resolve, reject) => {
-      const end = () => {
-        this.#waiting.delete(wake);
+      const end = (settle: () => void) => {
+        this.#waiting.delete(call);
         clearTimeout(timer);
         letGo();
+        settle();
       };
-      const wake = () => {
-        end();
-        resolve();
-      };
-      const giveUp = () => {
-        end();
-        reject(signal?.aborted ? signal.reason : heldError(settings));
-      };
+      const call = { wake: () => end(resolve), fail: (error: unknown) => end(() => reject(error)) };
+      const giveUp = () => call.fail(signal?.aborted ? signal.reason : heldError(settings));
       const letGo = onAbort(signal, giveUp);
       const leftMs = untilMs - performance.now();
       const timer = leftMs > TIMER_MS_MAX ? undefined : setTimeout(giveUp, Math.max(0, Math.ceil(leftMs)));
-      this.#waiting.add(wake);
+      this.#waiting.add(call);
       if (leftMs <= 0 || signal?.aborted) giveUp();
     });
   }

@@ -5,7 +5,7 @@ import { keepMsOf, SCOPE } from '../idempotent/options.ts';
 import { assertLeaseMs, LEASE_MS } from '../lead/lead.ts';
 
 export interface LockOptions {
-  /** The name below which the registers are, such as `accounts`. Up to 160 characters. */
+  /** The name below which the registers are, such as `accounts`. Up to 128 characters. */
   readonly scope: string;
   /** Any text. Each key of a scope is a lock of its own. Only its hash is stored. */
   readonly key: string;
@@ -25,6 +25,10 @@ export interface LockOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
+/** Leaves room in the 255 bytes of a name for a period, a hash, two numbers of any size and a question. */
+const SCOPE_LENGTH_MAX = 128;
+const KEY_LENGTH_SHOWN = 80;
+
 /** The options of one call, checked and with their defaults. */
 export type Settings = ReturnType<typeof parseSettings>;
 
@@ -36,8 +40,12 @@ export function parseSettings(registers: Registers, options: LockOptions) {
   if (Object(options) !== options) refuse('The argument options', options, 'an object such as { scope, key }');
   assertOptions(options);
   const { scope, key, keep, waitMs = Number.POSITIVE_INFINITY, signal } = options;
-  if (typeof scope !== 'string' || !SCOPE.test(scope)) {
-    refuse('The option scope', scope, 'the name of a register of up to 160 characters, such as "accounts"');
+  if (typeof scope !== 'string' || scope.length > SCOPE_LENGTH_MAX || !SCOPE.test(scope)) {
+    refuse(
+      'The option scope',
+      scope,
+      `the name of a register of up to ${SCOPE_LENGTH_MAX} characters, such as "accounts"`,
+    );
   }
   assertText('The option key', key);
   if (!((Number.isInteger(waitMs) && waitMs >= 0) || waitMs === Number.POSITIVE_INFINITY)) {
@@ -52,8 +60,6 @@ export function parseSettings(registers: Registers, options: LockOptions) {
   const untilMs = performance.now() + waitMs;
   return { scope, key, keep, keepMs, leaseMs, waitMs, untilMs, signal };
 }
-
-const KEY_LENGTH_SHOWN = 80;
 
 /** Names a lock in the message of an error. */
 export function lockIn({ scope, key }: Settings): string {

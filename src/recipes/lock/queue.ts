@@ -1,4 +1,6 @@
 import type { CallOptions, Decided, Registers } from '../../index.ts';
+import { bytesOfNote, noteIn } from '../cell/notes.ts';
+import { searchFrom } from '../cell/search.ts';
 import { foreignValue } from '../foreign-value.ts';
 import { periodMsOf, periodsAt } from '../idempotent/periods.ts';
 
@@ -49,8 +51,6 @@ interface Lock {
 
 /** Leaves room for a ticket in each microsecond of a period, and keeps tokens exact until the year 2255. */
 const TOKENS_A_MS = 1_000;
-const ENCODER = new TextEncoder();
-const DECODER = new TextDecoder();
 
 /** The tickets of a lock in one period, and what this process knows of them. */
 export class Queue {
@@ -88,8 +88,9 @@ export class Queue {
 
   /** Returns the queue in which a caller begins now. */
   present(): Queue {
-    if (this.#next !== undefined) return this.#next.present();
-    return Date.now() < this.#startMs + 2 * this.#periodMs ? this : Queue.first(this.#lock);
+    let queue: Queue = this;
+    while (queue.#next !== undefined) queue = queue.#next;
+    return Date.now() < queue.#startMs + 2 * this.#periodMs ? queue : Queue.first(this.#lock);
   }
 
   /** Lets callers enter the next queue, and returns it. */
@@ -115,8 +116,18 @@ export class Queue {
 
   /** Writes a note, and returns the one that wins. Notes say whose they are, so any later try settles an earlier one. */
   async write(ticket: number, index: number, note: Note, options?: CallOptions): Promise<Note> {
-    const written = await this.registers.write(this.nameOf(ticket, index), bytesOf(note), options);
-    return written.outcome === 'won' ? note : noteIn(written, ticket);
+    const written = await this.registers.write(this.nameOf(ticket, index), bytesOfNote(note), options);
+    return written.outcome === 'won' ? note : noteOf(written, ticket);
+  }
+
+  /** Returns a taken number that an empty one follows, from a taken one on. Only a leap puts others above it. */
+  async lastFrom(taken: number, nameOf: (number: number) => string, options: CallOptions): Promise<number> {
+    const probe = async (number: number) => {
+      const bytes = await this.registers.readBytes(nameOf(number), options);
+      return bytes && { number, bytes };
+    };
+    const next = await probe(taken + 1);
+    return (next && (await searchFrom(next, probe)))?.number ?? taken;
   }
 
   #following(): Queue {
@@ -124,23 +135,12 @@ export class Queue {
   }
 }
 
-/** Encodes a note as JSON, whatever the codec. */
-export const bytesOf = (note: Note) => ENCODER.encode(JSON.stringify(note));
-
 /** @throws ValueError if the register holds no note of this ticket. */
-export function noteIn(decided: Decided, ticket: number): Note {
-  const { after, id, startedMs, leaseMs, moves } = Object(parsed(decided.bytes));
+export function noteOf(decided: Decided, ticket: number): Note {
+  const { after, id, startedMs, leaseMs, moves } = Object(noteIn(decided.bytes));
   if (Number.isInteger(after) && after >= 0 && after < ticket) return { after };
   if (typeof id === 'string' && Number.isFinite(startedMs) && Number.isFinite(leaseMs)) {
     return { id, startedMs, leaseMs, moves };
   }
   throw foreignValue(decided, 'the note of a lock');
-}
-
-function parsed(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(DECODER.decode(bytes));
-  } catch {
-    return undefined;
-  }
 }

@@ -1,5 +1,4 @@
 import { UnavailableError, UnknownOutcomeError } from '../../index.ts';
-import { endOf } from '../ends.ts';
 import { mayPass, persist } from '../lead/persist.ts';
 import { never, race } from '../lead/tasks.ts';
 import { retirementIn } from '../retired.ts';
@@ -38,6 +37,7 @@ export class Taking {
         if (ticket !== undefined) return ticket;
       }
     } catch (error) {
+      if (!this.#settings.signal?.aborted) this.#line.share(error);
       await Promise.all(this.#tickets.map((ticket) => ticket.end()));
       throw this.#explained(error);
     }
@@ -93,8 +93,8 @@ export class Taking {
       if (isOurs) return ticket;
       this.#tickets.pop();
       if (losses > 0) continue;
-      const end = () => endOf(queue.registers, (taken) => queue.nameOf(taken), number + 1, { signal });
-      queue.last = Math.max(queue.last, (await this.#persist(end)) - 1);
+      const search = () => queue.lastFrom(number, (taken) => queue.nameOf(taken), { signal });
+      queue.last = Math.max(queue.last, await this.#persist(search));
     }
   }
 

@@ -1,11 +1,11 @@
 import type { Decided } from '../../index.ts';
-import { endOf } from '../ends.ts';
+import { bytesOfNote } from '../cell/notes.ts';
 import { leftAtMostMs, type Term, termLeftMs } from '../idempotent/lease.ts';
 import { DRIFT_FACTOR } from '../lead/lease.ts';
 import { never, race, sleep } from '../lead/tasks.ts';
 import { LockHeldError } from './errors.ts';
 import { lockIn, type Settings } from './options.ts';
-import { bytesOf, type Note, noteIn, type Queue } from './queue.ts';
+import { type Note, noteOf, type Queue } from './queue.ts';
 
 /*
  * A caller that has known a lease for its whole length is certain that it is over. One whose `waitMs` ends sooner could
@@ -69,7 +69,7 @@ export class Wait {
     let [index, decided] = await this.#latestOf(ticket);
     for (let isFirst = true; ; isFirst = false, index += 1) {
       decided ??= await this.#end(ticket, index);
-      const note = noteIn(decided, ticket);
+      const note = noteOf(decided, ticket);
       if ('after' in note || note.moves) return note;
       // A lease that this caller has seen arrive is new, whatever the clock of its owner says.
       const startedMs = isFirst ? note.startedMs : Date.now();
@@ -90,14 +90,14 @@ export class Wait {
     const nameOf = (index: number) => this.#queue.nameOf(ticket, index);
     const [first, second] = await Promise.all([0, 1].map((index) => registers.find(nameOf(index), options)));
     if (second === undefined) return [0, first];
-    if ('after' in noteIn(second, ticket)) return [1, second];
-    const index = (await endOf(registers, nameOf, 2, options)) - 1;
+    if ('after' in noteOf(second, ticket)) return [1, second];
+    const index = await this.#queue.lastFrom(1, nameOf, options);
     return [index, index === 1 ? second : await registers.find(nameOf(index), options)];
   }
 
   #end(ticket: number, index: number): Promise<Decided> {
     const name = this.#queue.nameOf(ticket, index);
-    return this.#queue.registers.write(name, bytesOf({ after: ticket - 1 }), { signal: this.#signal });
+    return this.#queue.registers.write(name, bytesOfNote({ after: ticket - 1 }), { signal: this.#signal });
   }
 
   /** Waits until a lease is over. */

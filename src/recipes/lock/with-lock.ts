@@ -41,7 +41,7 @@ export async function withLock<Result>(
     await line.enter(settings);
     void over.then(() => line.leave());
     const ticket = await new Taking(line, settings).ticket();
-    const hold = new Hold(ticket, settings, onOver);
+    const hold = new Hold(line, ticket, settings, onOver);
     try {
       settings.signal?.throwIfAborted();
       return await work(new Granted(ticket.token, hold));

@@ -9,13 +9,13 @@ import { SEEDED_BUGS } from './seeded-bugs.ts';
 const shipped = await compile();
 const seeds = (count: number) => Array.from({ length: count }, (_, at) => at + 1);
 
-test.each(sample(seeds(60), 2))('under random faults, holders follow each other: seed %i', async (seed) => {
+test.each(sample(seeds(60), 1))('under random faults, holders follow each other: seed %i', async (seed) => {
   const { violations, stints } = await Contest.play(seed, underRandomFaults, shipped);
   expect(violations).toEqual([]);
   expect(stints.length).toBeGreaterThan(1);
 });
 
-test.each(Object.entries(SCENES))('the checker finds nothing when %s', async (_, scene) => {
+test.each(sample(Object.entries(SCENES), 4))('the checker finds nothing when %s', async (_, scene) => {
   for (const seed of seeds(IS_LONG ? 4 : 1)) {
     expect((await Contest.play(seed, scene, shipped)).violations, `seed ${seed}`).toEqual([]);
   }

@@ -44,15 +44,16 @@ describe('a free lock', () => {
     }
   });
 
-  test('is taken behind a long run of numbers that nobody has taken, and ends each of them', async () => {
+  test('is taken behind a run of numbers that nobody has taken, and ends each of them', async () => {
     await tokenOf(registers);
     const [first = ''] = await namesIn(registers);
-    await registers.write(first.replace(/1$/, '2'), { after: 1 });
-    // The search from ticket 3 on reads 3, 4, 6, 10, 18 and so on.
-    for (const ticket of [3, 4, 6, 10, 18, 34, 66])
-      await registers.write(first.replace(/1$/, `${ticket}`), { after: ticket - 1 });
-    expect(await tokenOf(registers)).toBe(67);
-    expect(await registers.read(first.replace(/1$/, '5'))).toEqual({ after: 4 });
+    const nameOf = (ticket: number) => first.replace(/1$/, `${ticket}`);
+    // The search reads only these tickets, and so takes those between them for taken.
+    for (const ticket of [2, 3, 4, 5, 6, 7, 19]) await registers.write(nameOf(ticket), { after: ticket - 1 });
+    expect(await tokenOf(registers)).toBe(20);
+    expect(await namesIn(registers)).toEqual(
+      expect.arrayContaining(Array.from({ length: 20 }, (_, at) => nameOf(at + 1))),
+    );
   });
 
   test('is the same through a mirror, and under another codec', async () => {
@@ -75,7 +76,7 @@ describe('a held lock', () => {
       await expect(withLock(client, { ...LOCK, waitMs }, work)).rejects.toThrow(LockHeldError);
     }
     await held.release();
-    expect(await tokenOf(stranger(registers), { waitMs: 0 })).toBe(waitMs === 0 ? 2 : 3);
+    expect(await tokenOf(stranger(registers), { waitMs: 0 })).toBeGreaterThan(held.token);
     expect(work).not.toHaveBeenCalled();
   });
 
@@ -115,6 +116,17 @@ describe('a held lock', () => {
     shutdown.abort('shutdown');
     expect(held.signal.reason).toBe('shutdown');
     await expect(tokenOf(stranger(registers), { waitMs: 0 })).rejects.toThrow(LockHeldError);
+    expect(await held.release()).toBe('done');
+  });
+
+  test('can be found after renewals, with the longest scope and a keep', async () => {
+    const options = { scope: 's'.repeat(128), keep: '1000d', leaseMs: 60_000 };
+    const held = await hold(registers, options);
+    for (const renewal of [1, 2, 3]) {
+      await registers.passTime(21_000);
+      await expect.poll(async () => (await namesIn(registers)).at(-2)).toMatch(new RegExp(`\\.1\\.${renewal}$`));
+    }
+    await expect(tokenOf(stranger(registers), { ...options, waitMs: 0 })).rejects.toThrow(LockHeldError);
     expect(await held.release()).toBe('done');
   });
 
@@ -230,7 +242,7 @@ describe('withLock throws', () => {
     Object.entries(values).flatMap(([option, some]) => some.map((value) => [option, value] as const));
   test.each(
     bad({
-      scope: [undefined, '', 'a b', 'a.*', '_a', 'a'.repeat(161), 7],
+      scope: [undefined, '', 'a b', 'a.*', '_a', 'a'.repeat(129), 7],
       key: [undefined, null, 7],
       waitMs: [-1, 0.5, Number.NaN, '5', null],
       leaseMs: [0, 99, 60_001, 100.5, '1000', null],
