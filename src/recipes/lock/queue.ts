@@ -51,6 +51,8 @@ interface Lock {
 
 /** Leaves room for a ticket in each microsecond of a period, and keeps tokens exact until the year 2255. */
 const TOKENS_A_MS = 1_000;
+/** Half of all notes are this one. */
+const RELEASE = bytesOfNote({ after: 0 });
 
 /** The tickets of a lock in one period, and what this process knows of them. */
 export class Queue {
@@ -116,7 +118,8 @@ export class Queue {
 
   /** Writes a note, and returns the one that wins. Notes say whose they are, so any later try settles an earlier one. */
   async write(ticket: number, index: number, note: Note, options?: CallOptions): Promise<Note> {
-    const written = await this.registers.write(this.nameOf(ticket, index), bytesOfNote(note), options);
+    const bytes = 'after' in note && note.after === 0 ? RELEASE : bytesOfNote(note);
+    const written = await this.registers.write(this.nameOf(ticket, index), bytes, options);
     return written.outcome === 'won' ? note : noteOf(written, ticket);
   }
 

@@ -142,7 +142,7 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
     name: 'a candidate that gives up in an outage',
     scene: 'the majority is lost for two leases',
     property: SETTLES,
-    edit: ['election.ts', 'await sleep(RETRY_MS, signal);', "throw new Error('given up');"],
+    edit: ['persist.ts', 'await sleep(RETRY_MS, signal);', "throw new Error('given up');"],
   },
   {
     name: 'a candidate that abandons its write when it leaves',
