@@ -29,12 +29,12 @@ export async function compile(edit?: Edit): Promise<Load> {
     write: false,
     plugins: [{ name: 'instances', setup }],
   });
-  const run = new Function('module', 'require', 'Date', 'globalThis', outputFiles[0]?.text ?? '');
+  const run = new Function('module', 'require', 'Date', 'process', outputFiles[0]?.text ?? '');
   // Outages are meant here, so their warnings are dropped.
-  const globals = { process: { getBuiltinModule: process.getBuiltinModule, emitWarning: () => undefined } };
+  const quiet = { emitWarning: () => undefined };
   return (now) => {
     const module = { exports: {} as { withLock: typeof withLock } };
-    run(module, (path: string) => (path === 'lru-cache' ? lruCache : library), { now, UTC: Date.UTC }, globals);
+    run(module, (path: string) => (path === 'lru-cache' ? lruCache : library), { now, UTC: Date.UTC }, quiet);
     return module.exports.withLock;
   };
 }
