@@ -25,7 +25,7 @@ export class FaultyRequester extends PatientRequester {
   override readonly realm = randomUUID();
   /** A needless repeat would take the fault that a test has planned for another write. */
   override readonly losesNothing = true;
-  readonly deadlines = new Deadlines();
+  readonly #deadlines = new Deadlines();
   readonly #untilReady: () => Promise<unknown>;
   readonly #planned: { readonly fault: WriteFault; readonly matches: (name: string) => boolean }[] = [];
 
@@ -33,6 +33,13 @@ export class FaultyRequester extends PatientRequester {
   constructor(connection: Connection, untilReady: () => Promise<unknown>) {
     super(connection);
     this.#untilReady = untilReady;
+  }
+
+  /** Notes whether the test has taken the majority away. */
+  setMajority(isThere: boolean): void {
+    this.hasMajority = isThere;
+    if (isThere) this.#deadlines.stop();
+    else this.#deadlines.start();
   }
 
   /** @throws BadInputError for an invalid fault. */
@@ -56,7 +63,7 @@ export class FaultyRequester extends PatientRequester {
     const attempt = this.#attempt(request, fault);
     // A planned refusal comes at once, and must not turn into an unknown outcome.
     if (cancelToken === undefined || fault?.outcome === 'refused') return attempt;
-    return this.deadlines.limit(attempt, cancelToken.deadlineMs);
+    return this.#deadlines.limit(attempt, cancelToken.deadlineMs);
   }
 
   async #attempt(request: Parameters<Requester['attempt']>, fault: WriteFault | undefined): Promise<Attempt> {

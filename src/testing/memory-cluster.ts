@@ -15,6 +15,7 @@ import { MemoryStore } from './memory-store.ts';
 import { Broker } from './nats/broker.ts';
 import { MemoryConnection } from './nats/connection.ts';
 import { MemoryStream } from './nats/stream.ts';
+import type { OwnConnection } from './process/test-process.ts';
 import { inLaterTurn, realTimeMs, StoppableClock } from './real-time.ts';
 import type { Backend } from './test-registers.ts';
 import { shiftWithMarks } from './time/members-time.ts';
@@ -47,6 +48,7 @@ export class MemoryCluster implements Backend {
   /** It times the delays that readers ask for, which pass with the time of the test. */
   readonly #delayClock = new StoppableClock({ keepsAlive: false });
   readonly #clientClock = new StoppableClock({ keepsAlive: true });
+  readonly #broker = new Broker(inLaterTurn);
   readonly #ofMember: MemoryConnection;
   readonly #stream: MemoryStream;
   readonly #store = new MemoryStore(MEMBER, [MEMBER]);
@@ -58,16 +60,17 @@ export class MemoryCluster implements Backend {
   #lostMs: number | undefined;
 
   constructor() {
-    const broker = new Broker(inLaterTurn);
     const subjects = subjectsOf();
     const [name, subject] = [decisionsStreamOf(subjects), subjects.decidedOf('>')];
-    this.#stream = new MemoryStream(broker, this.#streamClock, name, subject, this.#delayClock);
-    this.#ofMember = new MemoryConnection(broker, this.#memberClock);
-    // A busy machine must not fail a test, so only a frozen member lets a request time out.
-    this.connection = new MemoryConnection(broker, this.#clientClock, () => this.#ofMember.isPaused);
-    const isOutageLasting = () => this.#lostMs !== undefined && realTimeMs() - this.#lostMs > OUTAGE_MS_MAX;
-    Object.assign(this.connection, { [IS_OUTAGE_LASTING]: isOutageLasting });
+    this.#stream = new MemoryStream(this.#broker, this.#streamClock, name, subject, this.#delayClock);
+    this.#ofMember = new MemoryConnection(this.#broker, this.#memberClock);
+    this.connection = this.#connectClient();
     this.ready = this.#start();
+  }
+
+  async connect(): Promise<OwnConnection> {
+    const connection = this.#connectClient();
+    return { connection, close: async () => connection.close() };
   }
 
   async loseMajority(): Promise<void> {
@@ -109,6 +112,13 @@ export class MemoryCluster implements Backend {
     // It would wait for ever for requests that are under way.
     void service.stop();
     this.#ofMember.close();
+  }
+
+  #connectClient(): MemoryConnection {
+    // A busy machine must not fail a test, so only a frozen member lets a request time out.
+    const connection = new MemoryConnection(this.#broker, this.#clientClock, () => this.#ofMember.isPaused);
+    const isOutageLasting = () => this.#lostMs !== undefined && realTimeMs() - this.#lostMs > OUTAGE_MS_MAX;
+    return Object.assign(connection, { [IS_OUTAGE_LASTING]: isOutageLasting });
   }
 
   async #start(): Promise<RegisterService> {

@@ -4,6 +4,7 @@ import { ClusterProcess } from './cluster/cluster-process.ts';
 import { connectTo } from './cluster/connect.ts';
 import type { Order } from './cluster/messages.ts';
 import { forTests } from './cluster/test-connection.ts';
+import type { OwnConnection } from './process/test-process.ts';
 import { StoppableClock } from './real-time.ts';
 import type { Backend } from './test-registers.ts';
 
@@ -23,15 +24,11 @@ export class RealCluster implements Backend {
   #stopped: Promise<void> | undefined;
 
   private constructor(url: string, child: ClusterProcess, nats: NatsConnection) {
-    const connection = forTests(nats, () => this.#keepAlive());
     this.url = url;
-    this.connection = connection;
+    this.connection = this.#forTests(nats);
     this.#process = child;
     this.#nats = nats;
-    // These runners wait until nothing keeps the process alive, and a test that times out never stops its cluster.
-    if (process.env.JEST_WORKER_ID === undefined && process.env.NODE_TEST_CONTEXT === undefined) return;
-    connection.unref();
-    child.unref();
+    if (runnerWaitsForIdle()) child.unref();
   }
 
   static async start(members: number, natsServer: string): Promise<RealCluster> {
@@ -43,6 +40,11 @@ export class RealCluster implements Backend {
       await child.stop();
       throw error;
     }
+  }
+
+  async connect(): Promise<OwnConnection> {
+    const nats = await connectTo(this.url, { reconnect: false });
+    return { connection: this.#forTests(nats), close: () => nats.close() };
   }
 
   loseMajority(): Promise<void> {
@@ -74,8 +76,19 @@ export class RealCluster implements Backend {
       .finally(() => this.#clock.clearTimeout(keepingAlive));
   }
 
+  #forTests(nats: NatsConnection): Connection {
+    const connection = forTests(nats, () => this.#keepAlive());
+    if (runnerWaitsForIdle()) connection.unref();
+    return connection;
+  }
+
   #keepAlive(): void {
     this.#clock.clearTimeout(this.#keepingAlive);
     this.#keepingAlive = this.#clock.setTimeout(() => undefined, ANSWER_MS);
   }
+}
+
+/** Some runners wait until nothing keeps the process alive, and a test that times out never stops its cluster. */
+function runnerWaitsForIdle(): boolean {
+  return process.env.JEST_WORKER_ID !== undefined || process.env.NODE_TEST_CONTEXT !== undefined;
 }

@@ -5,6 +5,14 @@ import type { RegistersOptions } from '../client/options.ts';
 import type { RegisterClient } from '../client/registers.ts';
 import { BadInputError } from '../common/contract/errors.ts';
 import { FaultyRequester, type WriteFault } from './faults.ts';
+import { DyingRequester } from './process/dying-requester.ts';
+import {
+  assertSpawnable,
+  type OwnConnection,
+  SpawnedProcess,
+  type SpawnOptions,
+  type TestProcess,
+} from './process/test-process.ts';
 import { MembersTime } from './time/members-time.ts';
 import { ShiftedGlobals } from './time/shifted-globals.ts';
 
@@ -36,6 +44,19 @@ export interface TestRegisters extends RegisterClient {
    * await registers.passTime(2 * 24 * 3_600_000);
    */
   passTime(durationMs: number): Promise<void>;
+
+  /**
+   * Runs a function as another process, with a connection and a client of its own, so that a test can kill it.
+   * `failNextWrite` does not affect that client.
+   * @throws BadInputError for an invalid argument.
+   * @example
+   * const leader = registers.spawn((own) => lead(own, 'billing', sendInvoices));
+   * await leader.kill();
+   */
+  spawn<Result>(
+    main: (registers: RegisterClient) => Result | Promise<Result>,
+    options?: SpawnOptions,
+  ): TestProcess<Result>;
 }
 
 /** As in `RegistersOptions`. */
@@ -46,6 +67,8 @@ export interface Backend extends Pick<TestRegisters, 'loseMajority' | 'restoreMa
   readonly connection: Connection;
   /** Resolves once the members serve. */
   readonly ready: Promise<unknown>;
+  /** Opens another connection. */
+  connect(): Promise<OwnConnection>;
   /** Moves the members' clocks. Resolves once their marks of retirement have followed. */
   shiftTime(byMs: number): Promise<void>;
 }
@@ -59,23 +82,27 @@ export function createTestRegisters(
   { timeoutMs, tryTimeoutMs, cacheBytesMax, codec }: TestRegistersOptions,
   onDisposed?: () => Promise<void>,
 ): TestRegisters {
-  const requester = new FaultyRequester(backend.connection, () => backend.ready.then(() => time.follow()));
+  const untilReady = () => backend.ready.then(() => time.follow());
+  const requester = new FaultyRequester(backend.connection, untilReady);
+  const requesters = [requester];
+  const processes: SpawnedProcess<unknown>[] = [];
   // Without a scope each write travels alone, so that a fault hits only one.
   const options = { timeoutMs, tryTimeoutMs, cacheBytesMax, codec, scopeOf: () => undefined } as RegistersOptions;
   const client = createClient(backend.connection, options, () => requester);
   const time = new MembersTime((byMs) => backend.shiftTime(byMs));
   const globals = new ShiftedGlobals();
   const dispose = client[Symbol.asyncDispose].bind(client);
+  const setMajority = (isThere: boolean) => {
+    for (const one of requesters) one.setMajority(isThere);
+  };
   return Object.assign(client, {
     failNextWrite: (fault: WriteFault) => requester.plan(fault),
     loseMajority() {
-      requester.hasMajority = false;
-      requester.deadlines.start();
+      setMajority(false);
       return backend.loseMajority();
     },
     restoreMajority() {
-      requester.hasMajority = true;
-      requester.deadlines.stop();
+      setMajority(true);
       return backend.restoreMajority();
     },
     async passTime(durationMs: number) {
@@ -83,12 +110,30 @@ export function createTestRegisters(
       globals.shift(durationMs);
       await time.follow(0);
     },
+    spawn<Result>(main: (registers: RegisterClient) => Result | Promise<Result>, given: SpawnOptions = {}) {
+      assertSpawnable(main, given);
+      const fatal = given?.killAtWrite && { ...given.killAtWrite };
+      const spawned = new SpawnedProcess({
+        main,
+        connect: () => backend.connect(),
+        createClient(connection, die) {
+          const own = fatal
+            ? new DyingRequester(connection, untilReady, fatal, die)
+            : new FaultyRequester(connection, untilReady);
+          own.setMajority(requester.hasMajority);
+          requesters.push(own);
+          return createClient(connection, options, () => own);
+        },
+      });
+      processes.push(spawned);
+      return spawned;
+    },
     // These registers end with their test, which may leave a handler hanging to act out a crash.
     [DELAY_DISPOSAL]: () => undefined,
     async [Symbol.asyncDispose]() {
       time.stop();
       globals.restore();
-      await dispose();
+      await Promise.all([dispose(), ...processes.splice(0).map((spawned) => spawned.end())]);
       await onDisposed?.();
     },
   });
