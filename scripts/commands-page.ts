@@ -22,6 +22,7 @@ const EXIT_CODES = `## Exit codes
 | 5 | SQLite's driver, or the package that locks files, is missing |
 | 6 | the name is [retired](RETIRE.md): \`write\`, \`read\`, \`watch\` |
 | 7 | members hold different decisions, or have lost one: [\`members verify\`](OPERATIONS.md#compare-the-members) |
+| 123 to 127 | [\`lock\`, \`lead\` and \`once\`](RECIPES.md#from-a-shell) killed their command, or did not start it. Otherwise they exit with its code |
 | 129, 130, 143 | a second SIGHUP, SIGINT or SIGTERM: \`node\` and \`dev\` exit at once. After the first signal they finish their work |
 `;
 

@@ -29,6 +29,17 @@ export const EXIT = Object.freeze({
   retired: 6,
   /** A register has two decisions, or a lost one. Unlike 1 it is never a failure of the command itself. */
   differ: 7,
+  // Those that run another command pass on its exit code. Their own are rare elsewhere; `timeout` has the last four too.
+  /** The command was started, and killed because the lease ended. */
+  leaseEnded: 123,
+  /** The wait is over, and the command was not started. */
+  waitOver: 124,
+  /** stele failed, and the command was not started. */
+  notStarted: 125,
+  /** The command cannot be executed. */
+  notExecutable: 126,
+  /** The command does not exist. */
+  notFound: 127,
 });
 
 type Meaning = readonly [exitCode: number, outcome: string, status: number];

@@ -23,7 +23,8 @@ try {
   if (error.exitCode !== 0) {
     process.exitCode = EXIT.badInput;
     const usage = { outcome: 'refused', code: 400, error: withoutValues(error.message), reason: 'STELE_BAD_INPUT' };
-    const isJson = process.argv.includes('--json') || process.env.STELE_JSON !== undefined;
+    const flags = process.argv.slice(0, process.argv.includes('--') ? process.argv.indexOf('--') : undefined);
+    const isJson = flags.includes('--json') || process.env.STELE_JSON !== undefined;
     if (isJson) await printLine(JSON.stringify(usage)).catch(() => undefined);
   }
 }
