@@ -37,6 +37,7 @@ const EXTENDED = [
   'test/system/{catch-up,damaged-block,floors,members-verify,publish-burst,retire-slips}.test.ts',
   'test/{client/long-lives,node/embedded/long-lives,common/nats-libraries/keepalive}.slow.test.ts',
   'test/{node/nats/stream-erasure,node/nats/stream-failed-overwrite,recipes/middleware/known-faults}.slow.test.ts',
+  'test/recipes/nightly-job.slow.test.ts',
   'test/compatibility/{releases/manual,upgrade/next-version,upgrade/regions}.test.ts',
   'test/faults/{torture/regions,power-cut/erasing}.test.ts',
   'test/deploy/{features-dev,image,regions,runbook-systemd}.test.ts',

@@ -111,7 +111,7 @@ test('the leader of the recipes leaves as the guide says, and its wait for the n
 test('every example is run here', async () => {
   const names = (await readdir(EXAMPLES)).filter((name) => name.endsWith('.ts'));
   const tested = ['claim', 'idempotency-key', 'run-once', 'leader', 'commit', 'shared-log', 'microservice'];
-  // It has a file of its own, idempotent-example.test.ts.
-  tested.push('idempotent-endpoint');
+  // These have files of their own, idempotent-example.test.ts and nightly-job.slow.test.ts.
+  tested.push('idempotent-endpoint', 'nightly-job');
   expect(names.sort()).toEqual(tested.map((name) => `${name}.ts`).sort());
 });
