@@ -15,5 +15,5 @@ test('the examples of TEST-YOUR-SERVICE.md compile and pass under vitest, with t
   expect(project.compile(['page.test.ts'], { module: ts.ModuleKind.NodeNext })).toEqual([]);
   const flags = ['run', '--root', project.directory, '--testTimeout', '60000'];
   const { code, stdout, stderr } = await startScript(join(vitest, 'vitest.mjs'), flags, { NO_COLOR: '1' }).ended;
-  expect({ code, stdout }, stderr).toEqual({ code: 0, stdout: expect.stringMatching(/Tests +3 passed/) });
+  expect({ code, stdout }, stderr).toEqual({ code: 0, stdout: expect.stringMatching(/Tests +4 passed/) });
 });
