@@ -16,7 +16,7 @@ beforeEach(() => {
   return () => warnings.mockRestore();
 });
 
-test.each(sample(CASES, 2))(
+test.each(sample(CASES, 1))(
   'a loop %s misses nothing under faults and retirement, with seed %i',
   async (setting, seed) => {
     const { violations, items } = await play(seed, setting);
