@@ -29,7 +29,7 @@ const LAYERS: Record<string, string> = {
   'node/cluster/ node/retire/': `${BASE} node/follow/ node/roles/ xstate`,
   'node/': `${BASE} xstate !node/nats/`,
 
-  'cli/': `${BASE} client/ node/ store/ node: commander nats pino pino-pretty zod`,
+  'cli/': `${BASE} client/ recipes/ node/ store/ node: commander nats pino pino-pretty zod`,
 };
 
 const SOURCE = join(import.meta.dirname, '../src');

@@ -2,6 +2,7 @@ import { Command, type Option } from 'commander';
 import { VERSION } from '../common/version.ts';
 import { addAssignCommand } from './commands/assign.ts';
 import { addBackupCommand } from './commands/backup.ts';
+import { addCellCommand } from './commands/cell.ts';
 import { addCompactCommand } from './commands/compact.ts';
 import { addCompletionCommand } from './commands/completion.ts';
 import { addDevCommand, addKeepCommand } from './commands/dev.ts';
@@ -58,6 +59,7 @@ export function createProgram(): Command {
   addNodeCommand(program);
   addWriteCommand(program);
   addReadCommand(program);
+  addCellCommand(program);
   addListCommand(program);
   addWatchCommand(program);
   addStatusCommand(program);

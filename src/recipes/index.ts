@@ -1,3 +1,4 @@
+export { Cell, type CellOptions, type CellState } from './cell/cell.ts';
 export { type Claim, claim } from './claim.ts';
 export { commit, type Fate, fateOf } from './commit.ts';
 export { drainIdempotency } from './http/drain.ts';
@@ -27,3 +28,4 @@ export { type LeadOptions, lead, type OwnTerm } from './lead/lead.ts';
 export { currentTerm, elect, nextTerm, type Term } from './leader.ts';
 export { runOnce } from './run-once.ts';
 export { type LogEntry, SharedLog } from './shared-log.ts';
+export { type KeysOutcome, UniqueKeys, type UniqueKeysOptions } from './unique-keys/unique-keys.ts';

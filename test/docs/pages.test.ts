@@ -94,9 +94,9 @@ test('the first session of README prints what README and its picture show: run `
 });
 
 test('every recipe that is exported has its place on its page', async () => {
-  const page = readPage('docs/RECIPES.md') + readPage('docs/IDEMPOTENCY.md');
+  const page = readPage('docs/RECIPES.md') + readPage('docs/IDEMPOTENCY.md') + readPage('docs/CELLS.md');
   for (const name of Object.keys(await import('../../src/recipes/index.ts'))) {
-    const shown = name.endsWith('Error') ? `\`${name}\`` : `recipes.${name}(`.replace('SharedLog(', 'SharedLog<');
+    const shown = name.endsWith('Error') ? `\`${name}\`` : `recipes.${name}(`.replace(/(SharedLog|Cell)\(/, '$1<');
     expect(page).toContain(shown);
   }
 });

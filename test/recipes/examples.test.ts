@@ -111,7 +111,7 @@ test('the leader of the recipes leaves as the guide says, and its wait for the n
 test('every example is run here', async () => {
   const names = (await readdir(EXAMPLES)).filter((name) => name.endsWith('.ts'));
   const tested = ['claim', 'idempotency-key', 'run-once', 'leader', 'commit', 'shared-log', 'microservice'];
-  // These have files of their own, idempotent-example.test.ts and nightly-job.slow.test.ts.
-  tested.push('idempotent-endpoint', 'nightly-job');
+  // These have tests of their own, which kill them.
+  tested.push('idempotent-endpoint', 'nightly-job', 'live-config', 'sign-up', 'lock');
   expect(names.sort()).toEqual(tested.map((name) => `${name}.ts`).sort());
 });

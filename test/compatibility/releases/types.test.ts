@@ -18,7 +18,7 @@ const INTENDED: readonly RegExp[] = [
   // A test double must have the methods of its type.
   /^lacks Provided of index\.ts$/,
   /^passes (Decisions\.drain|KeptDecision\.(ack|deliveries|nak)|Listing\.hasMore|TestRegisters\.passTime)$/,
-  /^passes (RegisterClient|TestRegisters)\.(answerPings|encodeExactly|list|ping|retire|untyped)$/,
+  /^passes (RegisterClient|TestRegisters)\.(answerPings|decode|encodeExactly|list|ping|retire|untyped)$/,
   // A whole `Settings` object has all settings.
   /^passes Settings\.(acceptorBytesMax|catchUpPercent|chargeSilentMs|homeAwayMs|joinListenMs|lingerMs|probeDelayMs)$/,
   // The default connection is a `GivenConnection`. One of `nats` 2 still fits it, and has more members.
