@@ -12,6 +12,7 @@ const BENCHMARKS: Record<string, readonly [file: string, description: string]> =
   slow: ['slow/main.ts', 'slow disks, and twice the capacity, beside JetStream KV and etcd'],
   lead: ['lead/main.ts', 'changes of leader with the recipe lead, beside the election of etcd3'],
   cells: ['cells/main.ts', 'values that change, with the recipe Cell, beside JetStream KV and etcd'],
+  locks: ['locks/main.ts', 'the recipe withLock, beside JetStream KV and the lock of etcd3'],
   groups: ['groups.ts', 'writes to one group and to three'],
   stream: ['stream.ts', 'writes with and without a stream of decisions'],
   moves: ['moves.ts', 'the disk space that the moves of retirement marks take'],

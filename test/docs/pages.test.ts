@@ -23,7 +23,7 @@ afterAll(async () => {
   await jetStream?.remove();
 });
 
-test.each(['docs/GUIDE.md', 'docs/RECIPES.md', 'docs/IDEMPOTENCY.md', 'docs/STREAM.md'])(
+test.each(['docs/GUIDE.md', 'docs/RECIPES.md', 'docs/IDEMPOTENCY.md', 'docs/LOCKS.md', 'docs/STREAM.md'])(
   'the examples of %s run as they stand, one after the other, and print what their comments say',
   async (path) => {
     // The embedded member needs a store: operations.test.ts runs that example.
@@ -94,7 +94,7 @@ test('the first session of README prints what README and its picture show: run `
 });
 
 test('every recipe that is exported has its place on its page', async () => {
-  const page = readPage('docs/RECIPES.md') + readPage('docs/IDEMPOTENCY.md') + readPage('docs/CELLS.md');
+  const page = ['RECIPES', 'IDEMPOTENCY', 'CELLS', 'LOCKS'].map((name) => readPage(`docs/${name}.md`)).join('');
   for (const name of Object.keys(await import('../../src/recipes/index.ts'))) {
     const shown = name.endsWith('Error') ? `\`${name}\`` : `recipes.${name}(`.replace(/(SharedLog|Cell)\(/, '$1<');
     expect(page).toContain(shown);
