@@ -51,3 +51,4 @@ export {
   type ValueIssue,
   WaitTimeoutError,
 } from './common/contract/errors.ts';
+export { decodeToken, encodeToken } from './common/contract/tokens.ts';

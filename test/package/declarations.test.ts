@@ -12,6 +12,8 @@ import { createProject, type Project } from './project.ts';
 /** A call of each public function, by its name. */
 const CALLS = {
   createRegisters: 'stele.createRegisters(nats)',
+  encodeToken: "stele.encodeToken('a')",
+  decodeToken: "stele.decodeToken('=a')",
   createNode: "node.createNode({ nats, dataDir: 'data' })",
   initStore: "node.initStore({ dataDir: 'data', member: 'n1', members: ['n1'] })",
   createMemoryRegisters: 'testing.createMemoryRegisters()',
@@ -23,6 +25,7 @@ const CALLS = {
   elect: "recipes.elect(registers, 'a', 'b')",
   nextTerm: "recipes.nextTerm(registers, 'a', { epoch: 1, leader: 'b' })",
   lead: "recipes.lead(registers, 'a', async (term) => term)",
+  listAndWatch: "recipes.listAndWatch(orders, 'orders.>')",
   runOnce: "recipes.runOnce(registers, 'a', 'b', async () => 1)",
   SharedLog: "new recipes.SharedLog<string>(registers, 'a')",
   withIdempotencyKey: "recipes.withIdempotencyKey(registers, 'a', async () => 1)",

@@ -17,7 +17,7 @@ const INTENDED: readonly RegExp[] = [
   /^passes (WatchItem|WatchItem<2>|WatchedDecision<2>)$/,
   // A test double must have the methods of its type.
   /^lacks Provided of index\.ts$/,
-  /^passes (Decisions\.drain|KeptDecision\.(ack|deliveries|nak)|Listing\.hasMore|TestRegisters\.passTime)$/,
+  /^passes (Decisions\.drain|KeptDecision\.(ack|deliveries|nak)|Listing\.hasMore|TestRegisters\.(passTime|spawn))$/,
   /^passes (RegisterClient|TestRegisters)\.(answerPings|decode|encodeExactly|list|ping|retire|untyped)$/,
   // A whole `Settings` object has all settings.
   /^passes Settings\.(acceptorBytesMax|catchUpPercent|chargeSilentMs|homeAwayMs|joinListenMs|lingerMs|probeDelayMs)$/,
