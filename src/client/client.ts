@@ -183,8 +183,8 @@ export class Client implements RegisterClient {
     loop: Loop,
     timeoutMs: number | undefined,
   ): AsyncGenerator<ReadOutcome | FailedOutcome, void> {
-    const read = async (name: string, _: unknown, signal = loop.signal): Promise<ReadOutcome> => {
-      const found = await untilItsTurn(() => this.find(name, { signal, timeoutMs }));
+    const read = async (name: string): Promise<ReadOutcome> => {
+      const found = await untilItsTurn(() => this.find(name, { signal: loop.signal, timeoutMs }));
       return found === undefined ? { outcome: 'empty', name, value: undefined } : { outcome: 'decided', ...found };
     };
     return eachOf(names, (name) => name, read, { loop, readsOver: this.#shared.connection });

@@ -9,7 +9,6 @@ import { DecidedCache } from './decisions/mirror.ts';
 import { ClientOperations } from './operations.ts';
 import { assertBytes, assertDuration, assertOptions, type RegistersOptions } from './options.ts';
 import type { RegisterClient } from './registers.ts';
-import { FirstTry } from './requests/first-try.ts';
 import { Requester } from './requests/requester.ts';
 import { EXACT_JSON } from './values.ts';
 
@@ -55,7 +54,6 @@ export function createClient(
   assertBytes('cacheBytesMax', cacheBytesMax);
   const cache = cacheBytesMax === undefined ? undefined : new DecidedCache(cacheBytesMax);
   const requester = newRequester();
-  const firstTry = options.tryTimeoutMs === undefined ? new FirstTry() : undefined;
   const retired = new Retirements();
   return new Client({
     connection,
@@ -66,7 +64,7 @@ export function createClient(
       subjects,
       timeoutMs,
       tryTimeoutMs,
-      firstTry,
+      mayRepeatSooner: options.tryTimeoutMs === undefined,
       scopeOf,
       cache,
       retired,

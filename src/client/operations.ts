@@ -9,9 +9,7 @@ import { listNames } from './lists/names.ts';
 import type { CallOptions, ListOptions, WriteOptions } from './options.ts';
 import type { RetireOutcome, RetirePreview } from './outcomes.ts';
 import type { Answer } from './requests/attempt.ts';
-import type { FirstTry } from './requests/first-try.ts';
 import { Outbox } from './requests/outbox.ts';
-import { Overtaking } from './requests/overtaking.ts';
 import type { Requester } from './requests/requester.ts';
 import { settle } from './requests/settle.ts';
 import { settleWrite } from './requests/settle-write.ts';
@@ -31,8 +29,8 @@ interface ClientOperationsOptions {
   readonly subjects: Subjects;
   readonly timeoutMs: number;
   readonly tryTimeoutMs: number;
-  /** Undefined if the caller has chosen the time for an attempt. */
-  readonly firstTry: FirstTry | undefined;
+  /** False if the caller has chosen the time for an attempt. */
+  readonly mayRepeatSooner: boolean;
   readonly scopeOf: (name: string) => string | undefined;
   /** Undefined if nothing is cached. */
   readonly cache: DecidedCache | undefined;
@@ -49,19 +47,17 @@ export class ClientOperations {
   constructor(options: ClientOperationsOptions) {
     const { subjects, requester } = options;
     this.#options = options;
-    const newOvertaking = () =>
-      options.firstTry === undefined || requester.losesNothing ? undefined : new Overtaking();
     this.#writes = new Outbox({
       ...options,
-      overtaking: newOvertaking(),
+      hasEffects: true,
       subjectOf: subjects.batchWriteOf,
-      sendAlone: ({ name, opId, value }, { timeoutMs, cancelToken, firstUntilMs, tracker }) => {
+      sendAlone: ({ name, opId, value }, { timeoutMs, cancelToken, isRepeat, tracker }) => {
         // The id is printable, so it contains no line break.
         const headers = readyHeaders(`${OP_ID_HEADER}: ${opId}\r\n`);
         return requester.attempt(subjects.writeOf(name), value, {
           timeoutMs,
           cancelToken,
-          firstUntilMs,
+          isRepeat,
           tracker,
           headers,
         });
@@ -69,7 +65,7 @@ export class ClientOperations {
     });
     this.#reads = new Outbox({
       ...options,
-      overtaking: newOvertaking(),
+      hasEffects: false,
       subjectOf: subjects.batchReadOf,
       sendAlone: ({ name }, request) => requester.attempt(subjects.readOf(name), NOTHING, request),
     });
@@ -90,7 +86,6 @@ export class ClientOperations {
     const settled = settleWrite(entry, (time) => this.#writes.attempt(entry, time, signal), {
       timeoutMs,
       tryTimeoutMs: this.#options.tryTimeoutMs,
-      firstTry: this.#options.firstTry,
       signal,
       onTimeUp: this.#writes.onTimeUp,
       hasOwnId: opId !== undefined,
@@ -117,7 +112,6 @@ export class ClientOperations {
     const answer = await settle((time) => this.#reads.attempt(entry, time, signal), {
       timeoutMs,
       tryTimeoutMs: this.#options.tryTimeoutMs,
-      firstTry: this.#options.firstTry,
       signal,
       hasEffects: false,
       notStarted: `Register ${name} was not read`,

@@ -8,7 +8,7 @@ import { type CarryOut, ReadAhead } from './read-ahead.ts';
 interface EachOptions {
   /** The loop whose signal the operations use. */
   readonly loop?: Loop;
-  /** The connection, if the operations are reads. Their size is unknown, and they can be repeated. */
+  /** The connection, if the operations are reads. Their size is unknown. */
   readonly readsOver?: Connection;
 }
 
@@ -23,7 +23,7 @@ export async function* eachOf<Item, Outcome>(
   { loop = new Loop(), readsOver }: EachOptions = {},
 ): AsyncGenerator<Outcome | FailedOutcome, void> {
   const { signal } = loop;
-  const ahead = new ReadAhead(items, nameOf, carryOut, readsOver && { connection: readsOver, signal });
+  const ahead = new ReadAhead(items, nameOf, carryOut, readsOver);
   const letGo = onAbort(signal, () => ahead.end());
   // An operation ends by its timeout, but the source may never yield again.
   loop.onLeft = () => ahead.end();

@@ -1,6 +1,7 @@
 import { RefusedError, UnavailableError, UnknownOutcomeError } from '../../common/contract/errors.ts';
 import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
 import type { Connection } from '../connection.ts';
+import { LARGE_BYTES } from '../requests/reply-signs.ts';
 
 /*
  * Tells an outage from slowness, by the time for which a loop has had no answer. It counts in timeouts.
@@ -15,7 +16,6 @@ const USUAL_TIMEOUTS = 0.5;
 /** By default, that is longer than NATS keeps a frozen member, with the pings of `deploy/nats`. */
 const FREEZE_TIMEOUTS = 2.5;
 const BACKLOG_TIMEOUTS = 16;
-const LARGE_BYTES = 2_048;
 const NEVER = Number.NEGATIVE_INFINITY;
 
 export class OutageDetector {
@@ -23,8 +23,6 @@ export class OutageDetector {
   isOutage = false;
   /** Whether the latest operation has failed in a silence that is in doubt. */
   isInDoubt = false;
-  /** Whether NATS said, at the latest failure, that no member serves. */
-  wasNobodyThere = false;
   readonly #connection: Connection | undefined;
   #answer = { atMs: NEVER, tookMs: 0, isAmongFailures: false };
   /** An answer before this time comes within one timeout of a failure. */
@@ -51,7 +49,6 @@ export class OutageDetector {
     if (!isUnavailable(error)) return;
     const fault = natsFaultOf(Object(error).cause);
     const nowMs = performance.now();
-    this.wasNobodyThere = fault === 'no-responders';
     this.isInDoubt = this.#connection !== undefined && bytes > LARGE_BYTES && fault === 'timeout';
     const timeouts = this.isInDoubt ? this.#timeoutsInDoubt(tookMs, bytes) : USUAL_TIMEOUTS;
     this.isOutage ||= nowMs - this.#answer.atMs > timeouts * tookMs;

@@ -5,7 +5,6 @@ import type { FailedOutcome } from '../outcomes.ts';
 import type { Many } from '../registers.ts';
 import { ByteWindow, OUTAGE_FACTOR, UNKNOWN_VALUE_BYTES, WINDOW_BYTES_MAX } from '../requests/window.ts';
 import { OutageDetector } from './outage-detector.ts';
-import { isTakenBack, type OutageRead, OutageReads } from './outage-reads.ts';
 
 /*
  * Two limits decide how far operations run ahead of the loop. The number of operations grows by one with each quick
@@ -13,7 +12,7 @@ import { isTakenBack, type OutageRead, OutageReads } from './outage-reads.ts';
  * link. The size of a reply is not known in advance, so an operation counts with the size of recent values.
  *
  * In an outage each operation takes its whole timeout, however few there are. Then the limits grow, so that the loop does
- * not wait for one timeout after the other. `OutageReads` looks after those reads whose size is still unknown.
+ * not wait for one timeout after the other. The `CircuitBreaker` holds those operations back, and releases them slowly.
  */
 
 /** The most operations in flight, or finished and not yet taken by the loop. */
@@ -27,19 +26,8 @@ const EXPECTED_DECAY = 0.99;
 /**
  * Carries out the operation for an item.
  * @param sends takes the size of the request. Call it before the first `await`.
- * @param signal takes the place of the loop's signal, for some reads.
  */
-export type CarryOut<Item, Outcome> = (
-  item: Item,
-  sends: (bytes: number) => void,
-  signal?: AbortSignal,
-) => Promise<Outcome>;
-
-/** The surroundings of a loop of reads. */
-interface Reads {
-  readonly connection: Connection;
-  readonly signal: AbortSignal;
-}
+export type CarryOut<Item, Outcome> = (item: Item, sends: (bytes: number) => void) => Promise<Outcome>;
 
 /** Takes items from a source and begins their operations, as far as the limits allow. */
 export class ReadAhead<Item, Outcome> {
@@ -49,7 +37,7 @@ export class ReadAhead<Item, Outcome> {
   readonly #begun: Promise<Outcome | FailedOutcome>[] = [];
   readonly #window = new ByteWindow();
   readonly #detector: OutageDetector;
-  readonly #outageReads: OutageReads | undefined;
+  readonly #areReads: boolean;
   #begunMax = BEGUN_INITIAL;
   #expectedBytes: number;
   #hasSeenValue = false;
@@ -59,14 +47,19 @@ export class ReadAhead<Item, Outcome> {
   #wakeLoop: () => void = () => undefined;
   #wakeSource: () => void = () => undefined;
 
-  /** @param reads undefined unless the operations are reads. */
-  constructor(items: Many<Item>, nameOf: (item: Item) => string, carryOut: CarryOut<Item, Outcome>, reads?: Reads) {
+  /** @param readsOver undefined unless the operations are reads. */
+  constructor(
+    items: Many<Item>,
+    nameOf: (item: Item) => string,
+    carryOut: CarryOut<Item, Outcome>,
+    readsOver?: Connection,
+  ) {
     this.#source = (Symbol.asyncIterator in items ? items : fromCollection(items))[Symbol.asyncIterator]();
     this.#nameOf = nameOf;
     this.#carryOut = carryOut;
-    this.#detector = new OutageDetector(reads?.connection);
-    this.#outageReads = reads && new OutageReads(reads.signal, reads.connection);
-    this.#expectedBytes = reads === undefined ? 0 : UNKNOWN_VALUE_BYTES;
+    this.#detector = new OutageDetector(readsOver);
+    this.#areReads = readsOver !== undefined;
+    this.#expectedBytes = this.#areReads ? UNKNOWN_VALUE_BYTES : 0;
   }
 
   /** The oldest operation that the loop has not taken. */
@@ -120,7 +113,6 @@ export class ReadAhead<Item, Outcome> {
   }
 
   get #isFull(): boolean {
-    if (this.#outageReads?.areWaiting) return true;
     return this.#begun.length >= this.#begunMax || !this.#window.hasRoom || this.#finishedBytes >= WINDOW_BYTES_MAX;
   }
 
@@ -128,11 +120,10 @@ export class ReadAhead<Item, Outcome> {
     const startedMs = performance.now();
     // The source may reuse the item.
     const name = this.#nameOf(item);
-    const read = this.#detector.isOutage && !this.#hasSeenValue ? this.#outageReads?.add() : undefined;
     let bytes = 0;
     try {
       let sentBytes = 0;
-      const carried = this.#carryOut(item, (sent) => (sentBytes = sent), read?.signal);
+      const carried = this.#carryOut(item, (sent) => (sentBytes = sent));
       bytes = Math.max(sentBytes, Math.floor(this.#expectedBytes));
       this.#window.add(bytes);
       const outcome = await carried;
@@ -140,33 +131,21 @@ export class ReadAhead<Item, Outcome> {
       this.#detector.noteAnswer(performance.now() - startedMs);
       return outcome;
     } catch (error) {
-      if (read !== undefined && isTakenBack(error)) {
-        return new Promise((resolve) => (read.beginAgain = () => resolve(this.#settle(item))));
-      }
       this.#detector.noteFailure(error, performance.now() - startedMs, this.#hasSeenValue ? bytes : 0);
       const { cause } = Object(error);
       if (natsFaultOf(cause) === 'closed') this.end({ error: new RefusedError(503, CLOSED, cause) });
       return { outcome: 'failed', name, value: undefined, error };
     } finally {
-      if (read?.beginAgain === undefined) this.#adjustLimits(bytes, performance.now() - startedMs);
-      this.#limitOutageReads(read);
+      this.#adjustLimits(bytes, performance.now() - startedMs);
       this.#wakeSource();
     }
-  }
-
-  #limitOutageReads(ended: OutageRead | undefined): void {
-    const reads = this.#outageReads;
-    if (reads === undefined || reads.size === 0) return;
-    if (ended !== undefined) reads.remove(ended);
-    if (!this.#window.fits(reads.size * this.#expectedBytes)) reads.takeBack(this.#detector.wasNobodyThere);
-    reads.resume(() => this.#window.hasRoom);
   }
 
   #adjustLimits(bytes: number, tookMs: number): void {
     if (this.#detector.isOutage) {
       this.#begunMax = Math.min(BEGUN_MAX, this.#begunMax + OUTAGE_FACTOR - 1);
       // Reads keep the size of the values that they have seen, because all their replies arrive once the members return.
-      const isSized = this.#outageReads !== undefined && this.#hasSeenValue;
+      const isSized = this.#areReads && this.#hasSeenValue;
       if (!isSized) this.#expectedBytes = 0;
       this.#window.removeUnanswered(bytes, isSized);
     } else {

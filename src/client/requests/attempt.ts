@@ -13,11 +13,12 @@ export type Unanswered<Reply> =
       readonly failure: Failure;
       /** The final result, if the attempt is only overdue. Never rejects. */
       readonly late?: Promise<Reply | Unanswered<Reply>>;
-      /** Whether the next attempt has to wait for that result: see `OverdueRequests`. */
-      readonly isPutOff?: boolean;
     }
   /** The caller aborted it. */
   | { readonly type: 'aborted'; readonly isSent: boolean };
+
+/** The result of a request that has failed, without the wait for a late reply. */
+export type Failed = Exclude<Unanswered<never>, { readonly type: 'aborted' }>;
 
 /** The answer that settles an operation. */
 export interface Answer {
@@ -44,11 +45,11 @@ export interface Failure {
 
 export const NO_ANSWER = 'There was no answer in time. "stele status" shows whether members are slow or down.';
 
-export function inDoubt(reason: string, isTransient: boolean, cause?: unknown): Unanswered<never> {
+export function inDoubt(reason: string, isTransient: boolean, cause?: unknown): Failed {
   return { type: 'in-doubt', failure: { reason, isTransient, cause } };
 }
 
-export function notStarted(status: number, reason: string, isTransient: boolean, cause?: unknown): Unanswered<never> {
+export function notStarted(status: number, reason: string, isTransient: boolean, cause?: unknown): Failed {
   return { type: 'not-started', status, failure: { reason, isTransient, cause } };
 }
 
@@ -56,7 +57,7 @@ export function notStarted(status: number, reason: string, isTransient: boolean,
 const TRANSIENT_STATUSES: ReadonlySet<number> = new Set([429, 503]);
 
 /** Returns the attempt for a refusal by the service. */
-export function refusedWith(status: number, reason: string): Unanswered<never> {
+export function refusedWith(status: number, reason: string): Failed {
   return notStarted(status, reason, TRANSIENT_STATUSES.has(status));
 }
 
@@ -99,6 +100,8 @@ export interface TryTime {
   readonly cancelToken: CancelToken;
   /** When the operation was begun. By default, with this attempt. */
   readonly begunMs?: number;
+  /** Whether the operation has had an attempt before. */
+  readonly isRetry?: boolean;
   /** The earlier attempts that may have started the operation. */
   readonly doubts?: number;
   /** The whole time of a write that only overload has kept from starting. Such a write may be refused early. */
@@ -110,12 +113,15 @@ export class Call implements FrameEntry {
   readonly name: string;
   readonly opId: string;
   readonly value: Uint8Array;
+  /** Undefined if it travels alone. */
+  readonly scope: string | undefined;
   readonly cancelToken: CancelToken;
   /** The time after which it is overdue, once it is sent. */
   readonly tryMs: number;
   readonly queuedMs = performance.now();
-  /** See `TryTime` for these three. */
+  /** See `TryTime` for these four. */
   readonly begunMs: number;
+  readonly isRetry: boolean;
   readonly doubts: number;
   readonly unstartedTimeoutMs: number | undefined;
   /** Resolves with the result. Never rejects. */
@@ -125,14 +131,17 @@ export class Call implements FrameEntry {
 
   constructor(
     { name, opId, value }: FrameEntry,
-    { cancelToken, tryMs, begunMs, doubts = 0, unstartedTimeoutMs }: TryTime,
+    { cancelToken, tryMs, begunMs, isRetry = false, doubts = 0, unstartedTimeoutMs }: TryTime,
+    scope?: string,
   ) {
     this.name = name;
     this.opId = opId;
     this.value = value;
+    this.scope = scope;
     this.cancelToken = cancelToken;
     this.tryMs = tryMs;
     this.begunMs = begunMs ?? this.queuedMs;
+    this.isRetry = isRetry;
     this.doubts = doubts;
     this.unstartedTimeoutMs = unstartedTimeoutMs;
     this.attempt = new Promise((resolve) => {

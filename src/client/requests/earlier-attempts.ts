@@ -40,11 +40,6 @@ export class EarlierAttempts {
     return this.isOverloaded && this.doubts === 0;
   }
 
-  /** Whether the next attempt has to wait for the end of the latest one. */
-  get isPutOff(): boolean {
-    return this.last.type === 'in-doubt' && this.last.isPutOff === true;
-  }
-
   get hasOverdue(): boolean {
     return this.#overdue.length > 0;
   }

@@ -1,6 +1,5 @@
-import { RecentPeak } from '../../common/timing/recent-peak.ts';
-import type { Attempt, Call } from './attempt.ts';
-import type { BatchAttempt } from './requester.ts';
+import type { Call } from './attempt.ts';
+import type { RoundTrip } from './round-trip.ts';
 
 /*
  * Load shedding in the client, by the time that recent replies took. A queue that sends each write just before its
@@ -13,8 +12,7 @@ import type { BatchAttempt } from './requester.ts';
  * - While writes are refused, a slow reply is awaited for longer. A retry would only add to the load, and keep its write
  *   in the member's queue until it is too late.
  *
- * An estimate that is too high refuses writes that could have won. One that is too low leaves writes in doubt. A stall
- * makes it far too high, so a quick win replaces it.
+ * An estimate that is too high refuses writes that could have won. One that is too low leaves writes in doubt.
  */
 
 /** The longest usual margin. A reply that took longer met a stall or a queue, which may be gone. */
@@ -26,55 +24,47 @@ const WIDE_FACTOR = 1.5;
  * more, callers that keep a queue of harmless length would be refused for ever.
  */
 const WIDE_SHARE_MAX = 0.6;
-const HALF_LIFE_MS = 5_000;
-/** A win is quick if it takes less than this share of the timeout of a reply. */
-const QUICK_SHARE = 1 / 16;
 /** The time for which a refusal is a sign of overload. */
 const MEMORY_MS = 2_000;
 const NEVER = Number.NEGATIVE_INFINITY;
 
 export class Overload {
-  #replies = noReplies();
+  readonly #roundTrip: RoundTrip;
   #lastWinMs = 0;
   #refusedMs = NEVER;
   /** The last write that ran out of time. It says nothing about writes with a longer timeout. */
   #expired = { atMs: NEVER, timeoutMs: 0 };
 
-  /**
-   * Learns from the reply to a message, also from a late one.
-   * @param wasStarted whether an earlier attempt may have done the work. Then a quick win says nothing about new writes.
-   */
-  note(result: Attempt | BatchAttempt, sentMs: number, wasStarted: boolean): void {
-    if ('late' in result) void result.late?.then((late) => this.note(late, sentMs, wasStarted));
-    const nowMs = performance.now();
-    const { isWon, isRefused } = signsOf(result);
-    const tookMs = nowMs - sentMs;
-    if (isRefused) this.#refusedMs = nowMs;
-    if (isWon && !wasStarted) {
-      this.#lastWinMs = tookMs;
-      if (tookMs < QUICK_SHARE * this.#replies.timeoutMs) this.#replies = noReplies();
-    }
-    if (isWon || isRefused) this.#replies.note(tookMs);
+  constructor(roundTrip: RoundTrip) {
+    this.#roundTrip = roundTrip;
   }
 
-  /** Returns the time after which a message is overdue. */
-  tryMs(usualMs: number): number {
-    if (performance.now() - this.#refusedMs > MEMORY_MS) return usualMs;
-    return Math.max(usualMs, Math.min(2 * usualMs, this.#replies.timeoutMs));
+  /** Records how long a write took that no earlier attempt had started. */
+  noteWin(tookMs: number): void {
+    this.#lastWinMs = tookMs;
+  }
+
+  noteRefusal(nowMs: number): void {
+    this.#refusedMs = nowMs;
+  }
+
+  /** Returns whether a member or this client has refused a call recently. */
+  isRefusing(nowMs: number): boolean {
+    return nowMs - this.#refusedMs <= MEMORY_MS;
   }
 
   /** Records that a write with this timeout has run out of time. */
-  readonly onTimeUp = (timeoutMs: number): void => {
+  noteTimeUp(timeoutMs: number): void {
     const nowMs = performance.now();
     if (timeoutMs >= this.#expiredTimeoutMs(nowMs)) this.#expired = { atMs: nowMs, timeoutMs };
-  };
+  }
 
   /** Returns whether a call is refused instead of being sent. */
   sheds({ queuedMs, deadlineMs, unstartedTimeoutMs: timeoutMs }: Call, nowMs: number): boolean {
     if (timeoutMs === undefined) return false;
     const isWide = deadlineMs - timeoutMs < this.#expired.atMs && timeoutMs <= this.#expiredTimeoutMs(nowMs);
     const marginMs = isWide
-      ? Math.min(WIDE_FACTOR * this.#replies.timeoutMs, WIDE_SHARE_MAX * timeoutMs)
+      ? Math.min(WIDE_FACTOR * this.#roundTrip.timeoutMs, WIDE_SHARE_MAX * timeoutMs)
       : Math.min(this.#lastWinMs, USUAL_MAX_MS, nowMs - queuedMs);
     if (marginMs === 0 || deadlineMs - nowMs >= marginMs) return false;
     this.#refusedMs = nowMs;
@@ -84,21 +74,4 @@ export class Overload {
   #expiredTimeoutMs(nowMs: number): number {
     return nowMs - this.#expired.atMs > MEMORY_MS ? 0 : this.#expired.timeoutMs;
   }
-}
-
-function noReplies(): RecentPeak {
-  return new RecentPeak({ now: () => performance.now() }, HALF_LIFE_MS);
-}
-
-function signsOf(result: Attempt | BatchAttempt): { isWon: boolean; isRefused: boolean } {
-  if (!('type' in result)) {
-    return {
-      isWon: result.some(({ outcome }) => outcome === 'won'),
-      isRefused: result.some(({ code }) => code === 429),
-    };
-  }
-  return {
-    isWon: result.type === 'answered' && result.outcome === 'won',
-    isRefused: result.type === 'not-started' && result.status === 429,
-  };
 }

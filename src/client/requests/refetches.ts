@@ -4,15 +4,16 @@ import { ByteWindow, UNKNOWN_VALUE_BYTES } from './window.ts';
 /** The least time that a call needs to fetch its value. */
 const FETCH_MIN_MS = 250;
 
-const QUEUED = new Error('The value waited behind other large values.');
-const TOO_LATE = notStarted(
+const QUEUED = new Error('The call waited behind others, which were answered.');
+/** The result of a call whose time ran out in a queue that moves. */
+export const WAITED_TOO_LONG = notStarted(
   429,
-  'This client asked for more large values than it could receive in time.',
+  'This client had more calls or large values in progress than it could finish in time.',
   false,
   QUEUED,
 );
 
-/** Repeats an operation for as long as it fails only because it waited behind other values, which did arrive. */
+/** Repeats an operation for as long as it fails only because it waited behind others, which were answered. */
 export async function untilItsTurn<Result>(operation: () => Promise<Result>): Promise<Result> {
   for (;;) {
     try {
@@ -53,7 +54,7 @@ export class Refetches {
       const next = this.#waiting.shift();
       if (next === undefined) return;
       const { call, settle } = next;
-      if (call.isAbandoned || call.deadlineMs - performance.now() < FETCH_MIN_MS) settle(TOO_LATE);
+      if (call.isAbandoned || call.deadlineMs - performance.now() < FETCH_MIN_MS) settle(WAITED_TOO_LONG);
       else void this.#send(call).then(settle);
     }
   }

@@ -28,8 +28,15 @@ import {
   type Unanswered,
 } from './attempt.ts';
 import { BusyPeriod, busyPeriodsOf } from './busy-period.ts';
-import { type OverdueRequest, OverdueRequests } from './overdue-requests.ts';
 import type { Tracker } from './overtaking.ts';
+
+/**
+ * The most overdue retries that stay open for long. Each takes several kilobytes in the NATS library, and a patient call
+ * to a stalled group adds one every second. The oldest gives way.
+ */
+const OVERDUE_RETRIES_MAX = 500;
+/** A request that ends within this time anyway does not count, as with the default timeout. */
+const BRIEF_MS = 5_000;
 
 const SETTLED: ReadonlySet<string> = new Set<Outcome>(['won', 'lost', 'decided', 'empty', 'listed']);
 
@@ -111,8 +118,8 @@ export interface RequestOptions {
   readonly headers?: MessageHeaders;
   /** The number of calls in the message. 1 by default. */
   readonly calls?: number;
-  /** The soonest deadline of those calls, if none of them has an earlier request in doubt. */
-  readonly firstUntilMs?: number | undefined;
+  /** Whether one of those calls has an earlier request in doubt. */
+  readonly isRepeat?: boolean | undefined;
   /** Makes it overdue before its time, if later requests show that it is lost. */
   readonly tracker?: Tracker | undefined;
 }
@@ -128,17 +135,19 @@ interface SentRequest extends Omit<RequestOptions, 'headers'> {
   /** The time for which the connection waits for the reply. */
   readonly listenMs: number;
   readonly calls: number;
+  readonly isRepeat: boolean;
 }
 
 /** Sends requests, and classifies their results. */
 export class Requester {
   /** Calls in different realms are never the same write. Empty, because any two connections may reach one cluster. */
   readonly realm: string = '';
-  /** Whether an overtaken request is never lost, and so needs no repeat. */
+  /** Whether no request is ever lost. Then an overtaken one needs no repeat, and silence no probes. */
   readonly losesNothing: boolean = false;
   readonly #connection: Connection;
   readonly #busyPeriods: Map<string, BusyPeriod>;
-  readonly #overdue = new OverdueRequests();
+  /** The functions that give up the overdue retries, the oldest first. */
+  readonly #overdueRetries = new Set<() => void>();
   /**
    * Whether something else also answers on the subjects of the service, such as a JetStream stream that captures
    * them.
@@ -174,7 +183,7 @@ export class Requester {
   #ask<Read>(
     subject: string,
     payload: Uint8Array,
-    { timeoutMs, cancelToken, headers, calls = 1, firstUntilMs, tracker }: RequestOptions,
+    { timeoutMs, cancelToken, headers, calls = 1, isRepeat = false, tracker }: RequestOptions,
     form: ReplyForm<Read>,
   ): Promise<Read | Unanswered<Read>> {
     const lack = problemWithServer(this.#connection.info);
@@ -196,7 +205,7 @@ export class Requester {
         listenMs,
         cancelToken,
         calls,
-        firstUntilMs,
+        isRepeat,
         tracker,
       },
       form,
@@ -222,35 +231,34 @@ export class Requester {
     };
     return new Promise((resolve) => {
       let report = resolve;
-      let overdue: OverdueRequest | undefined;
+      let giveUp: (() => void) | undefined;
       const onOverdue = () => {
         clearTimeout(timer);
         tracked?.stop();
         busyPeriod?.end(false);
         busyPeriod = undefined;
         const failure = { reason: keepalive.isSilent ? SILENT : NO_ANSWER, isTransient: true, cause: OVERDUE };
-        overdue = { listenMs, calls: sent.calls, giveUp: () => cancel({ type: 'in-doubt', failure }) };
-        const isPutOff = !this.#overdue.admit(overdue);
-        if (isPutOff && !this.#overdue.putOff(overdue, sent.sentMs, sent.firstUntilMs ?? 0)) return overdue.giveUp();
+        if (sent.isRepeat && listenMs > BRIEF_MS) {
+          giveUp = () => cancel({ type: 'in-doubt', failure });
+          this.#keepOpen(giveUp);
+        }
         if (pending !== undefined) pending.requestSubject = '';
         const late = new Promise<Read | Unanswered<Read>>((onLate) => {
           report = onLate;
         });
-        resolve({ type: 'in-doubt', failure, late, isPutOff });
+        resolve({ type: 'in-doubt', failure, late });
       };
       const timer = listenMs > timeoutMs ? setTimeout(attempt, timeoutMs, onOverdue, ignore) : undefined;
-      // A repeat needs time, and must not cost this request its place.
-      const onLost = () => timer !== undefined && this.#overdue.hasRoom(listenMs) && onOverdue();
-      const tracked = sent.tracker?.(sent, onLost);
+      // A repeat needs time.
+      const tracked = sent.tracker?.(sent, () => timer !== undefined && onOverdue());
       let isOver = false;
       const end = (result: Parameters<typeof resolve>[0]) => {
         if (isOver) return;
         isOver = true;
         clearTimeout(timer);
         unwatch();
-        const answer = outcomesIn(result);
-        this.#overdue.noteEnd(overdue, answer !== undefined);
-        tracked?.end(answer, sent.firstUntilMs !== undefined);
+        if (giveUp !== undefined) this.#overdueRetries.delete(giveUp);
+        tracked?.end(outcomesIn(result), !sent.isRepeat);
         // The denial of a cancelled request may be on its way, and must not pass for that of a later one.
         if (result === CANCELLED) after(timeoutMs, () => busyPeriod?.end(false), ignore);
         else busyPeriod?.end(isDenied);
@@ -265,6 +273,11 @@ export class Requester {
       if (cancelToken?.hasEnded) cancel();
       else if (cancelToken !== undefined) cancelToken.onEnd = cancel;
     });
+  }
+
+  #keepOpen(giveUp: () => void): void {
+    const [giveUpOldest] = this.#overdueRetries.add(giveUp);
+    if (this.#overdueRetries.size > OVERDUE_RETRIES_MAX) giveUpOldest?.();
   }
 
   #read<Read>(reply: Message | undefined, { isOfService, read }: ReplyForm<Read>): Read | Unanswered<Read> {

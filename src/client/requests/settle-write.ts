@@ -26,8 +26,7 @@ const givenUp = new RecentNames(REMEMBERED_WRITES);
 
 type Write = Pick<FrameEntry, 'name' | 'opId'>;
 
-interface SettleWriteOptions
-  extends Pick<SettleOptions, 'timeoutMs' | 'tryTimeoutMs' | 'firstTry' | 'signal' | 'onTimeUp'> {
+interface SettleWriteOptions extends Pick<SettleOptions, 'timeoutMs' | 'tryTimeoutMs' | 'signal' | 'onTimeUp'> {
   /** Whether the caller chose the operation id. Only then can there be an earlier call for the same write. */
   readonly hasOwnId: boolean;
   /** See `Requester.realm`. */
@@ -40,13 +39,12 @@ interface SettleWriteOptions
 export function settleWrite(
   write: Write,
   tryOnce: (time: TryTime) => Promise<Attempt>,
-  { timeoutMs, tryTimeoutMs, firstTry, signal, onTimeUp, hasOwnId, realm = '', retired }: SettleWriteOptions,
+  { timeoutMs, tryTimeoutMs, signal, onTimeUp, hasOwnId, realm = '', retired }: SettleWriteOptions,
 ): Promise<Answer> {
   const key = keyOf(write, realm);
   const options: SettleOptions = {
     timeoutMs,
     tryTimeoutMs,
-    firstTry,
     signal,
     onTimeUp,
     hasEffects: true,

@@ -3,13 +3,10 @@ import { RETIRED_CODE } from '../../common/contract/retirement.ts';
 import { backoffMs } from '../../common/timing/pauses.ts';
 import { type Answer, type Attempt, CancelToken, type Failure, type TryTime } from './attempt.ts';
 import { EarlierAttempts } from './earlier-attempts.ts';
-import type { FirstTry } from './first-try.ts';
-import { PUT_OFF_MS } from './overdue-requests.ts';
 
 export interface SettleOptions {
   readonly timeoutMs: number;
   readonly tryTimeoutMs: number;
-  readonly firstTry?: FirstTry | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Whether an attempt without an answer may have changed something. */
   readonly hasEffects: boolean;
@@ -46,19 +43,17 @@ const GRACE_MS = 10;
  * @throws the reason of an aborted signal, unless the operation has effects and may have started.
  */
 export async function settle(tryOnce: (time: TryTime) => Promise<Attempt>, options: SettleOptions): Promise<Answer> {
-  const { timeoutMs, firstTry, signal, hasEffects } = options;
+  const { timeoutMs, tryTimeoutMs, signal, hasEffects } = options;
   const begunMs = performance.now();
   const deadlineMs = begunMs + timeoutMs;
   let earlier: EarlierAttempts | undefined;
   for (let tries = 1; ; tries += 1) {
-    const startedMs = performance.now();
     const cancelToken = new CancelToken(deadlineMs);
-    const tryMs = Math.min(tryMsOf(tries, options), Math.max(1, deadlineMs - startedMs));
+    const tryMs = Math.min(tryTimeoutMs, Math.max(1, deadlineMs - performance.now()));
     const unstartedTimeoutMs = hasEffects && earlier?.isHeldBack !== false ? timeoutMs : undefined;
-    const time = { tryMs, cancelToken, begunMs, doubts: earlier?.doubts ?? 0, unstartedTimeoutMs };
+    const time = { tryMs, cancelToken, begunMs, isRetry: tries > 1, doubts: earlier?.doubts ?? 0, unstartedTimeoutMs };
     const tried = signal?.aborted ? NOT_BEGUN : tryOnce(time);
     const attempt = await (earlier?.race(tried) ?? tried);
-    firstTry?.note(performance.now() - startedMs);
     let answer: Answer | undefined;
     if (attempt.type === 'answered') answer = attempt;
     else {
@@ -81,7 +76,6 @@ export async function settle(tryOnce: (time: TryTime) => Promise<Attempt>, optio
  */
 async function afterFailure(earlier: EarlierAttempts, pauseMs: number, deadlineMs: number, options: SettleOptions) {
   const { signal, hasEffects, tryTimeoutMs } = options;
-  if (earlier.isPutOff) await earlier.wait(PUT_OFF_MS, signal, () => !earlier.hasOverdue);
   if (!earlier.isFinal && performance.now() + pauseMs + TRY_MIN_MS < deadlineMs) {
     await earlier.wait(pauseMs, signal, () => earlier.isFinal);
     if (!earlier.isFinal) return earlier.answer;
@@ -98,10 +92,6 @@ async function afterFailure(earlier: EarlierAttempts, pauseMs: number, deadlineM
   const attempt = signal?.aborted && earlier.hasOverdue ? ({ type: 'aborted', isSent: true } as const) : earlier.last;
   earlier.close();
   throw errorIfRetired(attempt, earlier.doubt, options) ?? errorOf(attempt, earlier.doubt, options);
-}
-
-function tryMsOf(tries: number, { firstTry, tryTimeoutMs, timeoutMs }: SettleOptions): number {
-  return tries === 1 && firstTry !== undefined ? firstTry.timeoutMs(tryTimeoutMs, timeoutMs) : tryTimeoutMs;
 }
 
 const NOT_BEGUN = Promise.resolve<Attempt>({ type: 'aborted', isSent: false });

@@ -50,8 +50,6 @@ const SILENT_TICKS = 5;
  */
 export class Keepalive {
   static readonly #known = new WeakMap<Pingable, Keepalive>();
-  /** The number of reconnects while somebody waited for messages. */
-  reconnects = 0;
   readonly #connection: Pingable;
   readonly #followers = new Set<KeepaliveListener>();
   #stop: (() => void) | undefined;
@@ -116,7 +114,6 @@ export class Keepalive {
       if (type === 'reconnecting') this.#leaveLast();
       if (type === 'disconnect') this.#isUp = false;
       if (type !== 'reconnect') return;
-      this.reconnects += 1;
       this.#isUp = true;
       this.#isSilent = false;
       this.#silentTicks = 0;

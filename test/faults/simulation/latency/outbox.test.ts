@@ -28,6 +28,8 @@ class Link {
       requester: { payloadBytesMax: 1_048_576, attemptBatch } as unknown as Requester,
       sendAlone: () => this.#carry({ type: 'answered', ...WON, bytes: NOTHING, tooLarge: undefined } as const),
       tryTimeoutMs: 1_000,
+      mayRepeatSooner: false,
+      hasEffects: true,
       subjectOf: (scope) => scope,
       scopeOf: () => 'orders',
     });
@@ -163,6 +165,8 @@ test('a retry does not wait for younger calls, if the members need longer than a
       requester: { payloadBytesMax: 1_048_576, attemptBatch } as Requester,
       sendAlone: (entry, { timeoutMs }) => carry([entry], timeoutMs, answer),
       tryTimeoutMs: 1_000,
+      mayRepeatSooner: false,
+      hasEffects: true,
       subjectOf: (scope) => scope,
       scopeOf: () => 'orders',
     });

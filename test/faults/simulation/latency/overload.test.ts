@@ -1,16 +1,17 @@
 import { expect, test } from 'vitest';
 import { Call, CancelToken } from '../../../../src/client/requests/attempt.ts';
 import { Overload } from '../../../../src/client/requests/overload.ts';
+import { RoundTrip } from '../../../../src/client/requests/round-trip.ts';
 import { sleep } from '../service/clients/sleep.ts';
 import { onVirtualTime } from './calm-cluster.ts';
 
 const NOTHING = new Uint8Array();
-const WON = { type: 'answered', outcome: 'won', ballot: '', winner: '', bytes: NOTHING, tooLarge: undefined } as const;
 const TIMEOUT_MS = 5_000;
 
 /** Returns an `Overload` that has seen a slow win and a timeout, and a write that has waited for this long. */
 async function flooded(waitedMs: number) {
-  const overload = new Overload();
+  const roundTrip = new RoundTrip();
+  const overload = new Overload(roundTrip);
   const time = {
     tryMs: 1_000,
     cancelToken: new CancelToken(performance.now() + TIMEOUT_MS),
@@ -18,9 +19,10 @@ async function flooded(waitedMs: number) {
   };
   const call = new Call({ name: 'orders.1', opId: 'op', value: NOTHING }, time);
   await sleep(waitedMs);
-  overload.note(WON, performance.now() - 1_500, false);
-  overload.onTimeUp(TIMEOUT_MS);
-  return { overload, sheds: () => overload.sheds(call, performance.now()) };
+  roundTrip.note(1_500, true);
+  overload.noteWin(1_500);
+  overload.noteTimeUp(TIMEOUT_MS);
+  return { roundTrip, sheds: () => overload.sheds(call, performance.now()) };
 }
 
 test.each([
@@ -32,9 +34,9 @@ test.each([
 
 test('the quick win of a new write ends the wide margin, and that of a started write does not', () =>
   onVirtualTime(async () => {
-    const { overload, sheds } = await flooded(3_000);
-    overload.note(WON, performance.now() - 5, true);
+    const { roundTrip, sheds } = await flooded(3_000);
+    roundTrip.note(5, false);
     expect(sheds()).toBe(true);
-    overload.note(WON, performance.now() - 5, false);
+    roundTrip.note(5, true);
     expect(sheds()).toBe(false);
   }));

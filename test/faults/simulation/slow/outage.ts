@@ -6,6 +6,10 @@ import { SimulatedNats } from '../service/nats/simulated-nats.ts';
 
 export const OUTAGES = ['NATS is down', 'no member is up', 'all members are frozen'] as const;
 
+/** The options of a reply to a write that has won. */
+export const WON = { headers: headers() };
+WON.headers.set(OUTCOME_HEADER, 'won');
+
 /** Runs a client on virtual time, with a connection on which nobody serves. */
 export function inOutage<Result>(
   outage: (typeof OUTAGES)[number],
@@ -23,10 +27,8 @@ export function inOutage<Result>(
 }
 
 /** Lets every write of a single register win after a delay. */
-export function serve(connection: NatsConnection, delayMs: number): void {
-  const won = headers();
-  won.set(OUTCOME_HEADER, 'won');
-  connection.subscribe('register.>', {
-    callback: (_, request) => void sleep(delayMs).then(() => request.respond(undefined, { headers: won })),
+export function serve(connection: NatsConnection, delayMs: number, subject = 'register.>'): void {
+  connection.subscribe(subject, {
+    callback: (_, request) => void sleep(delayMs).then(() => request.respond(undefined, WON)),
   });
 }

@@ -1,0 +1,78 @@
+import type { Call } from './attempt.ts';
+
+interface Lane {
+  /** Undefined for the calls that travel alone. */
+  readonly scope: string | undefined;
+  calls: Call[];
+}
+
+/**
+ * A fair queue of calls. Retries get every second turn. First attempts have a lane for each scope: the lanes take turns,
+ * and a new one goes first. So the calls for a stalled group cannot keep those for a healthy one waiting.
+ */
+export class HeldCalls {
+  readonly #lanes = new Map<string | undefined, Lane>();
+  readonly #retries: Lane = { scope: undefined, calls: [] };
+  #isTurnOfRetries = false;
+  /** The last one has the next turn. Some may be empty. */
+  #turns: Lane[] = [];
+  #size = 0;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** Returns whether a call would be the first in its lane. */
+  isFirst({ isRetry, scope }: Call): boolean {
+    return !isRetry && !this.#lanes.get(scope)?.calls.length;
+  }
+
+  add(call: Call): void {
+    (call.isRetry ? this.#retries : this.#laneOf(call.scope)).calls.push(call);
+    this.#size += 1;
+  }
+
+  /** Removes the oldest or the newest call of the lane whose turn it is. */
+  takeInTurn(end: 'oldest' | 'newest'): Call | undefined {
+    this.#isTurnOfRetries = !this.#isTurnOfRetries;
+    if (this.#isTurnOfRetries && this.#retries.calls.length > 0) return this.#takeFrom(this.#retries, end);
+    for (let lane = this.#turns.pop(); lane !== undefined; lane = this.#turns.pop()) {
+      const call = this.#takeFrom(lane, end);
+      if (lane.calls.length > 0) this.#turns.unshift(lane);
+      else this.#lanes.delete(lane.scope);
+      if (call !== undefined) return call;
+    }
+    return this.#takeFrom(this.#retries, end);
+  }
+
+  /** Removes the oldest first attempt of a scope, out of turn. */
+  takeOf(scope: string): Call | undefined {
+    const lane = this.#lanes.get(scope);
+    return lane && this.#takeFrom(lane, 'oldest');
+  }
+
+  /** Removes the calls that meet a condition, and returns them. */
+  takeAll(isTaken: (call: Call) => boolean): Call[] {
+    const all = [this.#retries, ...this.#turns];
+    const taken = all.flatMap(({ calls }) => calls.filter(isTaken));
+    for (const lane of all) lane.calls = lane.calls.filter((call) => !isTaken(call));
+    for (const { scope, calls } of this.#turns) if (calls.length === 0) this.#lanes.delete(scope);
+    this.#turns = this.#turns.filter(({ calls }) => calls.length > 0);
+    this.#size -= taken.length;
+    return taken;
+  }
+
+  #laneOf(scope: string | undefined): Lane {
+    const known = this.#lanes.get(scope);
+    if (known !== undefined) return known;
+    const lane = { scope, calls: [] };
+    this.#lanes.set(scope, lane);
+    this.#turns.push(lane);
+    return lane;
+  }
+
+  #takeFrom({ calls }: Lane, end: 'oldest' | 'newest'): Call | undefined {
+    if (calls.length > 0) this.#size -= 1;
+    return end === 'oldest' ? calls.shift() : calls.pop();
+  }
+}

@@ -1,0 +1,181 @@
+import { describe, expect, test } from 'vitest';
+import { offer } from '../../../../bench/arrivals.ts';
+import { createRegisters } from '../../../../src/index.ts';
+import { sample } from '../../../support/long.ts';
+import { withCaller } from '../latency/caller.ts';
+import { sleep } from '../service/clients/sleep.ts';
+import { inOutage, serve, WON } from './outage.ts';
+
+/* All times are simulated. */
+
+const OUTAGE_MS = 12_000;
+const NAMINGS = [
+  { names: 'one scope', nameOf: (at: number) => `a.${at}` },
+  { names: 'no scope', nameOf: (at: number) => `a-${at}` },
+  { names: 'a scope each', nameOf: (at: number) => `a-${at}.b` },
+];
+
+test.each(sample(NAMINGS, 1))('frozen members are sent little, and few writes end unknown: $names', ({ nameOf }) =>
+  withCaller(1, async ({ members, nats }) => {
+    const connection = await nats.connect();
+    const registers = createRegisters(connection);
+    const value = new Uint8Array(1_000);
+    await registers.write('before', value);
+    for (const member of members) member.freeze();
+    const thawed = sleep(OUTAGE_MS).then(() => {
+      for (const member of members) member.start();
+      return { atMs: performance.now(), sentBytes: connection.stats().outBytes };
+    });
+    const failed: { name: string; code: string; status?: number; isRetryable: boolean }[] = [];
+    await offer({ perSecond: 200, warmupMs: 0, durationMs: OUTAGE_MS }, (at) =>
+      registers.write(nameOf(at), value).catch((error) => failed.push({ ...error, name: nameOf(at) })),
+    );
+    const { atMs, sentBytes } = await thawed;
+    const recoveryMs = performance.now() - atMs;
+    const refused = failed.filter(({ code }) => code === 'STELE_REFUSED');
+    console.log(
+      'FIG',
+      nameOf(1),
+      JSON.stringify({ failed: failed.length, refused: refused.length, sentBytes, recoveryMs }),
+    );
+    expect(failed.length - refused.length).toBeLessThanOrEqual(300);
+    expect(sentBytes).toBeLessThan(1_000_000);
+    // The writes of the last five seconds win.
+    expect(failed.length).toBeLessThan(1_500);
+    expect(recoveryMs).toBeLessThan(1_000);
+    await sleep(5_000);
+    expect(refused.filter(({ name }) => members.some((member) => member.hasAccepted(name)))).toEqual([]);
+    expect(refused.filter(({ isRetryable }) => !isRetryable)).toEqual([]);
+  }),
+);
+
+describe('no read of a loop over large values fails after an outage', () => {
+  const CASES = (['freeze', 'kill'] as const).flatMap((strike) =>
+    ['an empty register', 'nothing'].flatMap((seen) => NAMINGS.map((naming) => ({ strike, seen, ...naming }))),
+  );
+
+  test.each(sample(CASES, 1))('$strike, after it has seen $seen, with $names', ({ strike, seen, nameOf }) =>
+    withCaller(1, async ({ members, nats }) => {
+      const registers = createRegisters(await nats.connect());
+      const decided = Array.from({ length: 50 }, (_, at) => nameOf(at));
+      await registers.writeMany(decided.map((name) => ({ name, value: new Uint8Array(50_000) })));
+      // 200 Mbit/s.
+      nats.linkOf('c1').bytesPerMs = 25_000;
+      let returnedMs = Number.POSITIVE_INFINITY;
+      async function* names() {
+        if (seen !== 'nothing') yield 'empty';
+        await sleep(100);
+        for (const member of members) member[strike]();
+        void sleep(OUTAGE_MS).then(() => {
+          for (const member of members) member.start();
+          returnedMs = performance.now();
+        });
+        for (let at = 0; at < 4_000; at += 1) yield nameOf(at % decided.length);
+      }
+      const afterwards = { decided: 0, empty: 0, failed: 0 };
+      for await (const { outcome } of registers.readMany(names())) {
+        if (performance.now() > returnedMs) afterwards[outcome] += 1;
+      }
+      console.log('FIG', strike, seen, nameOf(1), afterwards, performance.now() - returnedMs);
+      expect(afterwards.failed).toBe(0);
+      expect(afterwards.decided).toBeGreaterThan(2_000);
+    }),
+  );
+});
+
+test.each(NAMINGS)('a burst in a silence is refused with 503 and stays in the client: $names', ({ nameOf }) =>
+  inOutage('all members are frozen', async (connection) => {
+    const registers = createRegisters(connection);
+    registers.write('first', 1).catch(() => undefined);
+    await sleep(1_500);
+    const startedMs = performance.now();
+    const writes = Array.from({ length: 2_000 }, (_, at) => registers.write(nameOf(at), 1).catch((error) => error));
+    const refused = (await Promise.all(writes)).filter(({ status, isRetryable }) => status === 503 && isRetryable);
+    expect(performance.now() - startedMs).toBeLessThan(5_100);
+    expect(refused.length).toBeGreaterThanOrEqual(1_950);
+    expect(refused[0].message).toMatch(/was not written: It was not sent/);
+    expect(connection.stats().outMsgs).toBeLessThan(60);
+  }),
+);
+
+test('calls that are held end at a signal, and when the connection is closed', () =>
+  inOutage('all members are frozen', async (connection) => {
+    const registers = createRegisters(connection, { timeoutMs: 60_000 });
+    const write = (name: string, signal?: AbortSignal) => registers.write(name, 1, { signal }).catch((error) => error);
+    void write('first');
+    await sleep(1_500);
+    const caller = new AbortController();
+    const others = Array.from({ length: 100 }, (_, at) => write(`a-${at}`));
+    const aborted = write('aborted', caller.signal);
+    caller.abort('enough');
+    expect(await aborted).toBe('enough');
+    const closedMs = performance.now();
+    await connection.close();
+    expect((await Promise.all(others)).at(-1)).toMatchObject({ status: 503, isRetryable: false });
+    expect(performance.now() - closedMs).toBeLessThan(500);
+  }));
+
+test.each([
+  { what: 'one register', perSecond: 1, nameOf: () => 'well.stuck', waitMaxMs: 150 },
+  { what: 'a busy scope', perSecond: 100, nameOf: (at: number) => `stuck.${at}`, waitMaxMs: 300 },
+  { what: 'ten busy scopes', perSecond: 100, nameOf: (at: number) => `stuck-${at % 10}.${at}`, waitMaxMs: 300 },
+])('rare calls to another scope wait little beside the silence of $what', ({ perSecond, nameOf, waitMaxMs }) =>
+  inOutage('all members are frozen', async (connection) => {
+    serve(connection, 1, 'register.write.other.*');
+    const registers = createRegisters(connection);
+    const stuck = offer({ perSecond, warmupMs: 0, durationMs: 10_000 }, (at) =>
+      registers.write(nameOf(at), 1).catch(() => undefined),
+    );
+    for (let burst = 0; burst < 4; burst += 1) {
+      await sleep(2_130);
+      const startedMs = performance.now();
+      for (let at = 0; at < 10; at += 1) await registers.write(`other.${at}`, 1);
+      expect(performance.now() - startedMs).toBeLessThan(waitMaxMs);
+    }
+    await stuck;
+  }),
+);
+
+test('patient calls to a stalled group keep a bounded number of requests open, while another group answers', () =>
+  inOutage('all members are frozen', async (connection) => {
+    serve(connection, 1, 'register.write.well');
+    const registers = createRegisters(connection, { timeoutMs: 60_000 });
+    for (let at = 0; at < 200; at += 1) registers.write(`a-${at}`, 1).catch(() => undefined);
+    await offer({ perSecond: 50, warmupMs: 0, durationMs: 10_000 }, () => registers.write('well', 1));
+    // Each call has its first request and its latest.
+    expect(Object(connection).protocol.muxSubscriptions.size()).toBeLessThanOrEqual(2 * 200 + 500);
+  }));
+
+test('a burst that meets the silence of a slow link waits little', () =>
+  inOutage('no member is up', async (connection) => {
+    serve(connection, 1_500);
+    const registers = createRegisters(connection);
+    const first = registers.write('first', 1);
+    await sleep(1_100);
+    const startedMs = performance.now();
+    await Promise.all([first, ...Array.from({ length: 500 }, (_, at) => registers.write(`a-${at}`, 1))]);
+    expect(performance.now() - startedMs).toBeLessThan(3_000);
+  }));
+
+test.each([
+  { answerMs: 5, timeoutMs: 5_000, tryMs: 800 },
+  { answerMs: 900, timeoutMs: 5_000, tryMs: 1_000 },
+  { answerMs: 5, timeoutMs: 2_000, tryMs: 1_000 },
+])(
+  'after an answer in $answerMs ms, a lost request with $timeoutMs ms in all is repeated after $tryMs ms',
+  ({ answerMs, timeoutMs, tryMs }) =>
+    inOutage('all members are frozen', async (connection) => {
+      const sentMs: number[] = [];
+      connection.subscribe('register.write.*', {
+        callback: (_, one) => {
+          if (sentMs.push(performance.now()) !== 2) setTimeout(() => one.respond('', WON), answerMs);
+        },
+      });
+      const registers = createRegisters(connection, { timeoutMs });
+      for (const name of ['answered', 'lost']) await registers.write(name, 1);
+      const [, lostMs = 0, repeatedMs = 0] = sentMs;
+      expect(sentMs).toHaveLength(3);
+      expect(repeatedMs - lostMs).toBeGreaterThan(tryMs);
+      expect(repeatedMs - lostMs).toBeLessThan(tryMs + 60);
+    }),
+);
