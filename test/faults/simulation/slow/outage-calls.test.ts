@@ -56,7 +56,7 @@ test('calls that waited through an outage end soon after it, although every answ
   expect(tookMs).toBeLessThan(10_000);
 });
 
-test('calls beyond the limit retry at once if the calls within it are aborted', async () => {
+test('a call that is held is retried soon if the calls before it are aborted', async () => {
   const tookMs = await inOutage('all members are frozen', async (connection) => {
     const registers = createRegisters(connection, { timeoutMs: 60_000 });
     const caller = new AbortController();
@@ -73,7 +73,7 @@ test('calls beyond the limit retry at once if the calls within it are aborted', 
   expect(tookMs).toBeLessThan(500);
 });
 
-test('a call with a short timeout ends in time, behind patient calls beyond the limit', async () => {
+test('a call with a short timeout ends in time, behind thousands of patient calls', async () => {
   const { error, tookMs } = await inOutage('all members are frozen', async (connection) => {
     const registers = createRegisters(connection, { timeoutMs: 30_000 });
     const write = (name: string) => void registers.write(name, 1).catch(() => undefined);

@@ -33,11 +33,6 @@ test.each(sample(NAMINGS, 1))('frozen members are sent little, and few writes en
     const { atMs, sentBytes } = await thawed;
     const recoveryMs = performance.now() - atMs;
     const refused = failed.filter(({ code }) => code === 'STELE_REFUSED');
-    console.log(
-      'FIG',
-      nameOf(1),
-      JSON.stringify({ failed: failed.length, refused: refused.length, sentBytes, recoveryMs }),
-    );
     expect(failed.length - refused.length).toBeLessThanOrEqual(300);
     expect(sentBytes).toBeLessThan(1_000_000);
     // The writes of the last five seconds win.
@@ -76,7 +71,6 @@ describe('no read of a loop over large values fails after an outage', () => {
       for await (const { outcome } of registers.readMany(names())) {
         if (performance.now() > returnedMs) afterwards[outcome] += 1;
       }
-      console.log('FIG', strike, seen, nameOf(1), afterwards, performance.now() - returnedMs);
       expect(afterwards.failed).toBe(0);
       expect(afterwards.decided).toBeGreaterThan(2_000);
     }),
