@@ -52,8 +52,6 @@ const SILENT_TICKS = 5;
  */
 export class Keepalive {
   static readonly #known = new WeakMap<Pingable, Keepalive>();
-  /** The number of reconnects while somebody waited for messages. */
-  reconnects = 0;
   readonly #connection: Pingable;
   readonly #followers = new Set<KeepaliveListener>();
   readonly #uplink = new Uplink();
@@ -124,7 +122,6 @@ export class Keepalive {
       if (type === 'reconnecting') this.#leaveLast();
       if (type === 'disconnect') this.#isUp = false;
       if (type !== 'reconnect') return;
-      this.reconnects += 1;
       this.#ping = undefined;
       this.#uplink.noteReconnect(this.#sentBytes);
       this.#isUp = true;

@@ -17,6 +17,12 @@ export const INTENDED: readonly Intended[] = [
     figures: /^(open requests|ms of the \w+ round)$/,
     concerns: ({ workload }) => workload === 'withIdempotencyKey',
   },
+  {
+    reason: 'A write that was held back in a silence is refused, where it was sent and ended unknown.',
+    changelog: 'A write that it never sent throws a retryable `RefusedError`',
+    figures: /^errors RefusedError 503 \(retryable\)$/,
+    concerns: ({ on, fault }) => on === 'a cluster' && /frozen|NATS is down|stalls|round trip|Mbit/.test(fault),
+  },
 ];
 
 export function intendedFor(program: Program, figure: string): Intended | undefined {

@@ -139,6 +139,6 @@ function winsPerSecond(writes: readonly Write[], fromMs: number, durationMs: num
 
 function outcomeOfError(error: unknown): Write['outcome'] {
   if (UnknownOutcomeError.is(error)) return 'unknown';
-  if (RefusedError.is(error) && error.status === 429) return 'refused';
+  if (RefusedError.is(error) && error.isRetryable) return 'refused';
   throw error;
 }
