@@ -26,9 +26,9 @@ export type {
 export { runIdempotent } from './idempotent/run.ts';
 export { type LeadOptions, lead, type OwnTerm } from './lead/lead.ts';
 export { currentTerm, elect, nextTerm, type Term } from './leader.ts';
+export { type ListAndWatchItem, type ListAndWatchOptions, listAndWatch } from './list-and-watch/list-and-watch.ts';
 export { LockHeldError, LockLostError } from './lock/errors.ts';
 export { type HeldLock, type LockOptions, withLock } from './lock/with-lock.ts';
-export { type ListAndWatchItem, type ListAndWatchOptions, listAndWatch } from './list-and-watch/list-and-watch.ts';
 export { runOnce } from './run-once.ts';
 export { type LogEntry, SharedLog } from './shared-log.ts';
 export { type KeysOutcome, UniqueKeys, type UniqueKeysOptions } from './unique-keys/unique-keys.ts';
