@@ -91,6 +91,11 @@ export class Epochs {
     return this.#member.requests.isQueueing;
   }
 
+  /** See `MemberApi`. */
+  hold(name: string, bytes: number, goOn: (isRefused: boolean) => void): boolean {
+    return this.#member.requests.hold(name, bytes, goOn);
+  }
+
   /** Reads a register: see `Requests.read`. */
   read(name: string, done: (result: ReadResult) => void): void {
     const settle = (result?: ReadResult) => {

@@ -1,8 +1,9 @@
 import { type Attempt, type Call, notStarted } from './attempt.ts';
 import { ByteWindow, UNKNOWN_VALUE_BYTES } from './window.ts';
 
-/** The least time that a call needs to fetch its value. */
+/** The time that a call needs to fetch its value: this, and a multiple of the time of the last fetch. */
 const FETCH_MIN_MS = 250;
+const FETCH_FACTOR = 1.5;
 
 const QUEUED = new Error('The call waited behind others, which were answered.');
 /** The result of a call whose time ran out in a queue that moves. */
@@ -29,6 +30,7 @@ export class Refetches {
   readonly #sendAlone: (call: Call) => Promise<Attempt>;
   readonly #window = new ByteWindow();
   readonly #waiting: { readonly call: Call; readonly settle: (attempt: Attempt) => void }[] = [];
+  #tookMs = 0;
 
   constructor(sendAlone: (call: Call) => Promise<Attempt>) {
     this.#sendAlone = sendAlone;
@@ -44,7 +46,8 @@ export class Refetches {
     const startedMs = performance.now();
     this.#window.add(UNKNOWN_VALUE_BYTES);
     const attempt = await this.#sendAlone(call);
-    this.#window.remove(UNKNOWN_VALUE_BYTES, performance.now() - startedMs);
+    this.#tookMs = performance.now() - startedMs;
+    this.#window.remove(UNKNOWN_VALUE_BYTES, this.#tookMs);
     this.#sendWaiting();
     return attempt;
   }
@@ -54,7 +57,10 @@ export class Refetches {
       const next = this.#waiting.shift();
       if (next === undefined) return;
       const { call, settle } = next;
-      if (call.isAbandoned || call.deadlineMs - performance.now() < FETCH_MIN_MS) settle(WAITED_TOO_LONG);
+      const nowMs = performance.now();
+      // A call that has hardly waited would fare no better when it is begun again.
+      const neededMs = FETCH_MIN_MS + Math.min(FETCH_FACTOR * this.#tookMs, nowMs - call.queuedMs);
+      if (call.isAbandoned || call.deadlineMs - nowMs < neededMs) settle(WAITED_TOO_LONG);
       else void this.#send(call).then(settle);
     }
   }

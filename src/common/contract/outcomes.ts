@@ -81,6 +81,12 @@ export interface MemberApi {
   status(): MemberStatus;
   /** Whether a new write would only be put into the member's queue. */
   readonly isQueueing?: boolean;
+  /**
+   * Puts a write into that queue before it is parsed, which spares a flooded member most of the work of a refusal.
+   * @param goOn must refuse it with 429 if told so, and otherwise call `write` at once or not at all. Never throws.
+   * @returns false if the write need not wait. Then `goOn` is not called.
+   */
+  hold?(name: string, bytes: number, goOn: (isRefused: boolean) => void): boolean;
 }
 
 export function refused(code: number, error: string): Refused {

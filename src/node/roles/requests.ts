@@ -58,6 +58,8 @@ export class Requests {
   /** How often a request was answered from memory, and how often not. */
   readonly recalls = { hit: 0, miss: 0 };
   #takenBytes = 0;
+  /** The turn of the write that `hold` is handing back. */
+  #turn: Turn = 'new';
 
   constructor(
     context: MemberContext,
@@ -86,7 +88,32 @@ export class Requests {
    */
   write(name: string, proposal: Proposal, done: OnWritten, isPatient = false): void {
     this.#takenBytes += proposal.value.length;
-    this.#write({ name, proposal, done, isPatient, lookUps: LOOK_UPS_MAX }, 'new');
+    this.#write({ name, proposal, done, isPatient, lookUps: LOOK_UPS_MAX }, this.#turn);
+  }
+
+  /** See `MemberApi.hold`. */
+  hold(name: string, bytes: number, goOn: (isRefused: boolean) => void): boolean {
+    const admission = this.#admission;
+    const { writes } = admission;
+    if (writes.hasRoom || this.#addsNoWork(name)) return false;
+    const onTurn = (turn: Turn) => {
+      this.#turn = turn;
+      try {
+        goOn(turn === 'late' && admission.tooLate(writes) === admission.overloaded && !this.#addsNoWork(name));
+      } finally {
+        this.#turn = 'new';
+      }
+    };
+    if (admission.isFull()) goOn(true);
+    else admission.wait(writes, bytes, onTurn);
+    return true;
+  }
+
+  /** Returns whether a register is under way, or seems to be decided. */
+  #addsNoWork(name: string): boolean {
+    const { store } = this.#context;
+    if (this.#tasks.has(name) || this.#decisions.get(name) !== undefined) return true;
+    return store.seemsDecided?.(name) ?? store.recall(name) !== undefined;
   }
 
   /**
@@ -269,7 +296,8 @@ export class Requests {
   #knownDecision(name: string, turn: Turn): Decision | undefined {
     const kept = this.#decisions.get(name);
     const known = kept ?? this.#context.store.recall(name);
-    if (turn === 'new') this.recalls[known === undefined ? 'miss' : 'hit'] += 1;
+    // Count each request once.
+    if (turn === this.#turn) this.recalls[known === undefined ? 'miss' : 'hit'] += 1;
     if (kept === undefined && known !== undefined) this.#decisions.offer(name, known);
     return known;
   }

@@ -10,6 +10,8 @@ import { SimulatedNats } from '../../faults/simulation/service/nats/simulated-na
 interface Line {
   readonly connection: NatsConnection;
   readonly keepalive: Keepalive;
+  /** A reconnect adds one. */
+  readonly sockets: readonly unknown[];
   /** Publishes messages of 10 KB, which nobody receives. */
   readonly publish: (messages: number) => void;
   /** Lets the server fall silent, and resolves with the time until the keepalive has noticed. */
@@ -31,7 +33,7 @@ function onLine<Result>(bytesPerMs: number, scene: (line: Line) => Promise<Resul
       await new Promise((onSilent) => keepalive.watch({ onSilent }));
       return performance.now() - sinceMs;
     };
-    return await scene({ connection, keepalive, publish, vanish });
+    return await scene({ connection, keepalive, sockets: nats.sockets, publish, vanish });
   });
 }
 
@@ -63,7 +65,7 @@ describe('a slow connection is kept', () => {
     onLine(125 * mbits, async (line) => {
       await scene(line);
       expect(await until(() => line.keepalive.isSilent, 40_000)).toBe(false);
-      expect(line.keepalive.reconnects).toBe(0);
+      expect(line.sockets).toHaveLength(1);
     }),
   );
 });

@@ -73,6 +73,10 @@ const KNOWN: Readonly<Record<string, Known>> = {
     program: { ...LARGE_READS, fault: 'NATS is down', faultMs: 12_000 },
     ...AFTERWARDS,
   },
+  'NATS is down when large reads of one scope begin': {
+    program: { ...LARGE_READS, hasScope: true, fault: 'NATS is down', faultMs: 12_000 },
+    ...AFTERWARDS,
+  },
   'a link becomes thin during large reads': {
     program: { ...LARGE_READS, timeoutMs: 600, fault: 'the link carries 20 Mbit/s', faultAfter: 600 },
     ...AFTERWARDS,

@@ -7,6 +7,7 @@ import {
   refused,
   type WriteResult,
 } from '../../../common/contract/outcomes.ts';
+import { attempt } from '../../../common/timing/timers.ts';
 import type { Intake } from './intake.ts';
 import type { LostWrites } from './lost-writes.ts';
 import type { PublishedWrites } from './published-writes.ts';
@@ -24,7 +25,9 @@ export interface AnsweringOptions {
   /** For writes: what handles those without a reply subject, and what reports their failures. */
   readonly published?: { readonly writes: PublishedWrites; readonly lost: LostWrites };
   /** For writes: tells whether they go into its queue. */
-  readonly member?: Pick<MemberApi, 'isQueueing'>;
+  readonly member?: Pick<MemberApi, 'isQueueing' | 'hold'>;
+  /** For writes whose subject names the register. These wait in the member's queue unparsed. */
+  readonly nameIn?: ((message: Msg) => string) | undefined;
   /** Receives the headers of each reply that may have an error. */
   readonly onProblem: (headers: MsgHdrs) => void;
   /** Builds the reply that refuses a whole request. */
@@ -43,7 +46,8 @@ export type CarryOut = (message: Msg, answer: SendReply) => void;
  * `ifBroken`.
  */
 export function answering(options: AnsweringOptions, ifBroken: WriteResult | ReadResult, carryOut: CarryOut) {
-  const { replies, underWay, intake, published, hasDuplicates, onFailure, onAnswered, onProblem } = options;
+  const { replies, underWay, intake, member, nameIn, published, hasDuplicates, onFailure, onAnswered, onProblem } =
+    options;
   const brokenReply = () => bareReply(ifBroken, undefined);
   // Built once, because a flooded member has no time for more.
   const busy = { result: BUSY, reply: options.refuse(BUSY) };
@@ -75,7 +79,7 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
     replies.send(message, reply);
     if (reply.headers !== undefined && !isSuccess(first)) onProblem(reply.headers);
   };
-  const handle = (message: Msg, receivedMs: number) => {
+  const handle = (message: Msg, receivedMs: number): void => {
     let isAnswered = false;
     const answer: SendReply = (make, results) => {
       if (isAnswered) return;
@@ -93,13 +97,19 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
       onFailure(error);
       answer(brokenReply, [ifBroken]);
     }
-    // Otherwise a burst would grow too old in the intake, while the member works on its window.
-    return !isAnswered && options.member?.isQueueing ? 'free' : undefined;
   };
   const handler = { handle, refuse, drop: (refusal: Answered) => end([refusal], performance.now()), onFailure };
+  const handleInTurn = (message: Msg, receivedMs: number) => {
+    if (!member?.isQueueing) return handle(message, receivedMs);
+    const goOn = (isRefused: boolean) => attempt(() => (isRefused ? refuse : handle)(message, receivedMs), onFailure);
+    if (nameIn === undefined || !member.hold?.(nameIn(message), message.data.length, goOn)) handle(message, receivedMs);
+    // Otherwise a burst would grow too old in the intake, while the member works on its window.
+    return 'free';
+  };
+  const ofRequests = { ...handler, handle: handleInTurn };
   return (message: Msg): void => {
     underWay.begin();
-    if (published === undefined || replies.isWanted(message)) intake.take(handler, message);
+    if (published === undefined || replies.isWanted(message)) intake.take(ofRequests, message);
     else published.writes.take(handler, message);
   };
 }

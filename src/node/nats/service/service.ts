@@ -134,6 +134,7 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
   const refuseBare = (refusal: WriteResult) => bareReply(refusal, undefined);
   /** Returns the present limit. If nobody wants the reply, there is no limit. */
   const room = (message: Msg) => (replies.isWanted(message) ? payloadBytesMax : () => Number.POSITIVE_INFINITY);
+  const nameIn = ({ subject }: Msg) => subjects.nameIn(subject);
   const endpoint = (op: 'write' | 'read', form: Form, subject: string, carryOut: CarryOut) => {
     const name = form === 'subject' ? op : `${op}-${form}`;
     const onAnswered = counterOf(op, form);
@@ -146,7 +147,7 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
       onFailure,
       onAnswered,
       onProblem: (headers: MsgHdrs) => service.countError(name, headers),
-      ...(op === 'write' && { hasDuplicates, published, member }),
+      ...(op === 'write' && { hasDuplicates, published, member, nameIn: form === 'subject' ? nameIn : undefined }),
     };
     const handle = answering(parts, IF_BROKEN[op], op === 'write' ? atInbox(refuse, carryOut) : carryOut);
     const weight = WEIGHTS[form === 'observer' ? 'passedRead' : op];
@@ -163,7 +164,7 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     const operationsOf = (message: Msg) =>
       (replies.isWanted(message) ? operations : ofPublished).tracedBy(traceIn(message));
     endpoint('write', 'subject', subjects.writes, (message, answer) =>
-      writeBySubject(operationsOf(message), subjects.nameIn(message.subject), message, answer),
+      writeBySubject(operationsOf(message), nameIn(message), message, answer),
     );
     endpoint('write', 'envelope', subjects.write, (message, answer) =>
       writeByEnvelope(operationsOf(message), message.data, room(message), answer),

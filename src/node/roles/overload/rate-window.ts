@@ -7,7 +7,8 @@ import { batchBytesMaxOf, ENTRY_OVERHEAD_BYTES } from '../message-limits.ts';
  *
  * Each operation measures the rate by what was finished while it ran. One that met the target can only raise the
  * window, since it may have had few others to measure. Members finish their work in steps, a commit or a batch at a
- * time. The target spans several of those, so slow disks get a larger window, as far members do.
+ * time. The target spans several of those, so slow disks get a larger window, as far members do. A quick member
+ * gets no more than it may have in flight: further work would only burden its garbage collector.
  */
 
 /** The smallest window. */
@@ -74,10 +75,12 @@ export class RateWindow {
       this.#finished += batches;
       this.finishedMs = nowMs;
     }
-    const growth = Math.min(GROWTH_MAX, this.#targetMs / (nowMs - sinceMs));
+    const targetMs = this.#targetMs;
+    const growth = Math.min(GROWTH_MAX, targetMs / (nowMs - sinceMs));
     const isIdle = !isNeeded && this.#begun < BATCHES_MIN;
     const least = Math.max(growth < 1 ? BATCHES_MIN : this.#size, isIdle ? this.#initial : 0);
-    this.#size = Math.max(least, (this.#finished - finishedBefore) * growth);
+    const most = this.#initial * Math.max(1, targetMs / this.#context.settings.phaseTimeoutMs);
+    this.#size = Math.min(most, Math.max(least, (this.#finished - finishedBefore) * growth));
   }
 
   #noteStep(tookMs: number): void {

@@ -47,7 +47,7 @@ describe('the window', () => {
   });
 
   test.each([
-    { member: 'a quick member', stepMs: 20, count: 100, window: 2_000 },
+    { member: 'a quick member', stepMs: 20, count: 100, window: 253 },
     { member: 'a thin link', stepMs: 20, count: 2, window: 40 },
     { member: 'slow disks', stepMs: 700, count: 200, window: 500 },
   ])('follows the rate of $member', async ({ stepMs, count, window }) => {
