@@ -47,6 +47,10 @@ test('no timer of a member, of the library or of the command line can end the pr
     // These only resolve a promise.
     './recipes/in-progress.ts: setTimeout(',
     './recipes/lead/tasks.ts: setTimeout(',
+    // These only begin asynchronous work whose errors are caught, or settle promises.
+    './recipes/lock/hold.ts: setTimeout(',
+    './recipes/lock/hold.ts: setTimeout(',
+    './recipes/lock/line.ts: setTimeout(',
     // Registers in memory run only in tests, which an error should fail.
     './testing/real-time.ts: setImmediate(',
     './testing/real-time.ts: setTimeout(',

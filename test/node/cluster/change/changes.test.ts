@@ -200,7 +200,8 @@ describe('a process that is asked to stop during a change of members', () => {
         isDone = true;
       });
     await world.until(() => isDone, 2_000);
-    expect(['won', 'unknown']).toContain(write.result?.outcome);
+    // A sealed member proposes nothing, so the write is not in doubt.
+    expect(['won', 'refused']).toContain(write.result?.outcome);
     expect(n1.events.slice(before)).not.toContainEqual({ type: 'state', state: 'serving' });
     expect(world.process('n1').state).toBe('stopped');
   });
