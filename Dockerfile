@@ -1,6 +1,6 @@
 # One image for every command: `docker run --rm stele --help`. docs/DEPLOY.md shows how to run members with it.
 
-FROM node:24-bookworm AS build
+FROM node:26-bookworm AS build
 WORKDIR /app
 COPY package.json package-lock.json ./
 # sqlite3 is the one dependency that has an install script to run. It is compiled, because the binary that it would download
@@ -9,7 +9,7 @@ RUN npm ci --ignore-scripts && npm_config_build_from_source=true npm rebuild sql
 COPY . .
 RUN npm run build && chmod +x dist/cli/main.js && npm prune --omit=dev --ignore-scripts
 
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 WORKDIR /app
 COPY --from=build /app/package.json /app/LICENSE /app/deploy/backup.sh ./
 COPY --from=build /app/node_modules ./node_modules

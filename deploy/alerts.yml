@@ -73,7 +73,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value }} members of {{ $labels.cluster }} are down'
+          summary: "{{ $value }} members of {{ $labels.cluster }} are down"
           description: One more failure may cost the quorum, if it is not lost yet.
           runbook_url: docs/RUNBOOK.md#no-quorum
 
@@ -135,7 +135,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the operations on {{ $labels.cluster }} get no answer in time'
+          summary: "{{ $value | humanizePercentage }} of the operations on {{ $labels.cluster }} get no answer in time"
           description: Writes end unknown, or reads are unavailable. Clients can settle them by a retry.
           runbook_url: docs/RUNBOOK.md#writes-end-unknown
 
@@ -146,7 +146,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the operations on {{ $labels.cluster }} get no answer in time'
+          summary: "{{ $value | humanizePercentage }} of the operations on {{ $labels.cluster }} get no answer in time"
           description: Writes end unknown, or reads are unavailable. Clients can settle them by a retry.
           runbook_url: docs/RUNBOOK.md#writes-end-unknown
 
@@ -254,7 +254,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The disk of {{ $labels.member }} of {{ $labels.cluster }} is nearly full
-          description: '{{ $value | humanizePercentage }} of it is free. A member whose disk is full stops.'
+          description: "{{ $value | humanizePercentage }} of it is free. A member whose disk is full stops."
           runbook_url: docs/RUNBOOK.md#the-disk-is-full
 
       - alert: SteleDiskFullSoon

@@ -24,7 +24,7 @@ await build({
   outExtension: { '.js': '.cjs' },
   format: 'cjs',
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   bundle: true,
   plugins: [keepModulesApart],
   // Errors are named after their classes.

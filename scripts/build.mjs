@@ -1,7 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
 
 /*
@@ -53,7 +52,7 @@ const sources = hashOfSources();
 const isCurrent = existsSync(STAMP) && readFileSync(STAMP, 'utf8') === sources;
 if (!isCurrent || !process.argv.includes('--if-changed')) {
   rmSync(STAMP, { force: true });
-  runNode(createRequire(import.meta.url).resolve('typescript/bin/tsc'), '-p', 'tsconfig.build.json');
+  runNode('node_modules/@typescript/native/bin/tsc', '-p', 'tsconfig.build.json');
   runNode('--import', 'tsx', 'scripts/build-commonjs.ts');
   const manifest = JSON.parse(readFileSync('package.json', 'utf8'));
   writeVersion(manifest);

@@ -1,23 +1,16 @@
 import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { install, mayInstall, runs } from '../src/cli/dev/apt.ts';
-import { sqlite3Directory, sqliteDriver } from '../src/store/sqlite/driver.ts';
+import { sqliteDriver } from '../src/store/sqlite/driver.ts';
 
 /*
- * Runs before `npm start` and `npm test`: compiles sqlite3 if its binary does not load, as the downloaded one does not
- * on Debian 12 and Ubuntu 22.04. Where node:sqlite can take its place, this happens only with --always, for the tests.
- * If it fails, the command that follows says what is missing.
+ * Runs before `npm test`: compiles sqlite3 if its binary does not load, as the downloaded one does not on Debian 12 and
+ * Ubuntu 22.04. The tests would otherwise run on node:sqlite alone.
  */
 
 /** Each is also the name of its Debian package. */
 const TOOLS = ['g++', 'make', 'python3'];
-
-function hasDriver(): boolean {
-  try {
-    return sqliteDriver().fallback === undefined || !process.argv.includes('--always');
-  } catch {
-    return false;
-  }
-}
 
 async function compile(directory: string): Promise<void> {
   console.error('The binary of sqlite3 does not load on this machine. Compiling it, once; this takes some minutes.');
@@ -30,5 +23,5 @@ async function compile(directory: string): Promise<void> {
   if (status !== 0) console.error(`sqlite3 could not be compiled. That takes ${TOOLS.join(', ')}.`);
 }
 
-const directory = sqlite3Directory();
-if (directory !== undefined && !hasDriver()) await compile(directory);
+const directory = join(import.meta.dirname, '../node_modules/sqlite3');
+if (existsSync(directory) && sqliteDriver().fallback !== undefined) await compile(directory);

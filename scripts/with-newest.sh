@@ -1,25 +1,13 @@
 #!/usr/bin/env bash
-# Runs a command with Node 24 and the newest nats-server of Debian first on the PATH.
+# Runs a command with the newest nats-server of Debian first on the PATH.
 #
 #   scripts/with-newest.sh npx vitest run test/client/
 #
-# Both are kept in the user's cache, and nothing is installed on the system. It needs Debian, or an unpacked
-# nats-server in the directory that NEWEST_NATS names. NODE_MAJOR=22 chooses that Node instead.
+# It is kept in the user's cache, and nothing is installed on the system. It needs Debian, or an unpacked
+# nats-server in the directory that NEWEST_NATS names.
 set -euo pipefail
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/stele"
 mkdir -p "$cache"
-major="${NODE_MAJOR:-24}"
-node="$cache/node-$major"
-
-fetch_node() {
-  rm -rf "$node"
-  if command -v micromamba >/dev/null; then
-    micromamba create --quiet --yes --prefix "$node" --channel conda-forge "nodejs=$major"
-  else
-    npm install --prefix "$node" "node@$major"
-    ln -s node_modules/node/bin "$node/bin"
-  fi
-}
 
 # Unpacks the package of Debian's unstable release, from the mirror that this machine uses for its own release.
 fetch_nats() (
@@ -44,13 +32,11 @@ fetch_nats() (
   install -D "$(find root -type f -path '*bin/nats-server')" "$cache/newest-nats/nats-server"
 )
 
-"$node/bin/node" --version >/dev/null 2>&1 || fetch_node >&2
 # After a week there may be a newer one.
 if [ -z "${NEWEST_NATS:-}" ] && [ -z "$(find "$cache/newest-nats/nats-server" -mtime -7 2>/dev/null)" ]; then
   fetch_nats >&2
 fi
 
-if [ "$major" = 24 ]; then export NODE_24="$node/bin/node"; fi
-export PATH="${NEWEST_NATS:-$cache/newest-nats}:$node/bin:$PATH"
+export PATH="${NEWEST_NATS:-$cache/newest-nats}:$PATH"
 echo "With Node $(node --version) and $(nats-server --version)" >&2
 exec "$@"

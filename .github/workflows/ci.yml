@@ -14,7 +14,7 @@ jobs:
     timeout-minutes: 60
     # .ci/run needs root on Debian. The tests create network namespaces, and trace their own processes.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --init --privileged
     steps:
       - uses: actions/checkout@v4

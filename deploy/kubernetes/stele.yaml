@@ -70,8 +70,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
           # As the member has them: `stele init --learner` connects to NATS.
-          env: &environment
-            # The addresses of your NATS servers, as their certificates have them.
+          env: &environment # The addresses of your NATS servers, as their certificates have them.
             - { name: STELE_NATS, value: "tls://nats-1,tls://nats-2,tls://nats-3" }
             - { name: STELE_TLS_CA, value: /certificates/servers.pem }
             - { name: STELE_TLS_CERT, value: /certificates/user.pem }

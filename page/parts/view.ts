@@ -3,8 +3,7 @@ import type { RecordedEvent } from '../recording.ts';
 
 /** What the reader has clicked on. */
 export type Selected =
-  | { readonly type: 'member'; readonly id: string }
-  | { readonly type: 'event'; readonly event: RecordedEvent };
+  { readonly type: 'member'; readonly id: string } | { readonly type: 'event'; readonly event: RecordedEvent };
 
 /** What the reader has chosen to see. */
 export const view = {

@@ -44,7 +44,7 @@ async function writtenIn(file: FileHandle, path: string): Promise<Written> {
 /** Finds the end of the last complete line, from the end of the file. */
 async function endOfLastLine(file: FileHandle): Promise<number> {
   const chunk = Buffer.alloc(65_536);
-  for (let end = (await file.stat()).size; end > 0; ) {
+  for (let end = (await file.stat()).size; end > 0;) {
     const start = Math.max(0, end - chunk.length);
     const { bytesRead } = await file.read(chunk, 0, end - start, start);
     const at = chunk.subarray(0, bytesRead).lastIndexOf('\n');

@@ -14,7 +14,7 @@ const GROWTH_PERCENT = 100;
 /** How full the young generation gets before the next minor collection. */
 export const TRIGGER_FLAG = '--minor-gc-task-trigger';
 const TRIGGER_DEFAULT_PERCENT = 80;
-/** Node 22 never uses this much of each half of the young generation. Node 24 uses up to 52 MiB. */
+/** The most that is used of each half of the young generation. */
 const YOUNG_BYTES_MAX = 20 * 1_048_576;
 const CHECK_INTERVAL_MS = 250;
 

@@ -1,13 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import {
-  constants,
-  monitorEventLoopDelay,
-  type NodeGCPerformanceDetail,
-  type PerformanceEntry,
-  PerformanceObserver,
-} from 'node:perf_hooks';
+import { constants, monitorEventLoopDelay, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import type { Check, SteleNode } from '../node/index.ts';
 import { type Histogram, millisecondsHistogram } from '../node/observe/histogram.ts';
 import { formatMetrics, type MetricSample, metric } from '../node/observe/prometheus.ts';
@@ -63,7 +57,7 @@ export function measureProcess(): () => string {
   new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) {
       // Entries of this type have a detail, which the types of Node lack.
-      const { kind = 0 } = (entry as PerformanceEntry & { readonly detail: NodeGCPerformanceDetail }).detail;
+      const { kind = 0 } = (entry as PerformanceEntry & { readonly detail: { readonly kind?: number } }).detail;
       collections.get(GC_KINDS[kind] ?? '')?.record(entry.duration);
     }
   }).observe({ entryTypes: ['gc'] });

@@ -38,7 +38,7 @@ function isFile(): boolean {
 
 /** Writes all data to a file. Node's stream reports success if a full disk took only a part. */
 export function writeAll(fd: number, data: Uint8Array): void {
-  for (let at = 0; at < data.length; ) at += writeSync(fd, data, at);
+  for (let at = 0; at < data.length;) at += writeSync(fd, data, at);
 }
 
 function pass(data: string | Uint8Array): Promise<void> {

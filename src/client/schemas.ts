@@ -12,8 +12,7 @@ export interface StandardSchema<Input = unknown, Output = Input> {
 }
 
 type Validated<Output> =
-  | { readonly value: Output; readonly issues?: undefined }
-  | { readonly issues: readonly ValueIssue[] };
+  { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly ValueIssue[] };
 
 type TypesOf<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>;
 /** The values that a schema takes. */
@@ -84,7 +83,7 @@ const TICK_TURNS_MAX = 100_000;
 
 function awaitClockTick(): void {
   const startedMs = Date.now();
-  for (let turns = 0; turns < TICK_TURNS_MAX && Date.now() === startedMs; ) turns += 1;
+  for (let turns = 0; turns < TICK_TURNS_MAX && Date.now() === startedMs;) turns += 1;
 }
 
 /**

@@ -92,8 +92,8 @@ export class Epochs {
   }
 
   /** See `MemberApi`. */
-  hold(name: string, bytes: number, goOn: (isRefused: boolean) => void): boolean {
-    return this.#member.requests.hold(name, bytes, goOn);
+  enqueue(name: string, bytes: number, goOn: (isRefused: boolean) => void): boolean {
+    return this.#member.requests.enqueue(name, bytes, goOn);
   }
 
   /** Reads a register: see `Requests.read`. */

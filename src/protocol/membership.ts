@@ -61,8 +61,7 @@ export type Foreign = 'other-cluster' | 'other-members' | 'other-stores';
 export type Refusal = Foreign | 'not-a-member' | 'lost-disk' | 'old-copy' | 'second-process';
 
 export type AdmissionResult =
-  | { readonly admitted: true; readonly record: PeerRecord }
-  | { readonly admitted: false; readonly refusal: Refusal };
+  { readonly admitted: true; readonly record: PeerRecord } | { readonly admitted: false; readonly refusal: Refusal };
 
 export interface Membership {
   readonly cluster: string;

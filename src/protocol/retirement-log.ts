@@ -67,7 +67,7 @@ export async function applySaved(
   retirements: Retirements,
   load: (names: readonly string[]) => Promise<ReadonlyMap<string, RegisterState>>,
 ): Promise<void> {
-  for (let applied = -1; applied !== retirements.entries; ) {
+  for (let applied = -1; applied !== retirements.entries;) {
     applied = retirements.entries;
     applyAmong(retirements, await load(entriesAfter(applied)));
   }

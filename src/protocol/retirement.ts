@@ -124,7 +124,7 @@ export class Retirements implements Retired {
 
   covers(name: string): boolean {
     if (this.#size === 0) return false;
-    for (let end = endOfToken(name, 0); ; ) {
+    for (let end = endOfToken(name, 0); ;) {
       const group = this.#groups.get(name.slice(0, end));
       if (group?.whole !== undefined) return true;
       if (end === name.length) return false;

@@ -45,7 +45,7 @@ async function latestFrom(registers: Registers, election: string, from: number):
  */
 export async function elect(registers: Registers, election: string, candidate: string, ended?: Term): Promise<Term> {
   assertId('The candidate', candidate);
-  for (let epoch = ended === undefined || ended === null ? 1 : epochAfter(ended); ; ) {
+  for (let epoch = ended === undefined || ended === null ? 1 : epochAfter(ended); ;) {
     const decided = await registers.write(nameOf(election, epoch), candidate).catch(ignoreRetired);
     if (decided !== undefined) return { epoch, leader: decided.value as string };
     const latest = await latestFrom(registers, election, epoch + 1);

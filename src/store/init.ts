@@ -57,7 +57,7 @@ export async function initLearner({
  * Creates the store of a new member, whole or not at all. Resolves once it is on disk.
  * @throws BadInputError for invalid ids or cluster names, or an impossible membership.
  * @throws StoreExistsError if the directory has a store, or a part of one.
- * @throws DriverMissingError if SQLite or the package for locks cannot be loaded.
+ * @throws DriverMissingError if the package for locks cannot be loaded.
  * @throws StoreFailedError if the disk fails; then there is no store.
  * @example await initStore({ dataDir: '.stele/n1', member: 'n1', members: ['n1', 'n2', 'n3'] });
  */

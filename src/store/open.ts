@@ -62,7 +62,7 @@ export interface ReadProgress {
 /**
  * Opens the store of a member for this process alone, and begins a new incarnation, which is on disk before this
  * resolves. A refused start changes nothing in the directory.
- * @throws DriverMissingError if SQLite or the package for locks cannot be loaded.
+ * @throws DriverMissingError if the package for locks cannot be loaded.
  * @throws NoStoreError if there is none.
  * @throws StoreLockedError at once, if a process has it open.
  * @throws StoreVersionError if another version of stele wrote it: see `checkSchema`.

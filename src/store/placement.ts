@@ -107,7 +107,7 @@ export class PlacementCheck {
 
 /** Returns the names of users in the first page of the journal that has any. */
 async function firstNamesIn(store: Store): Promise<string[]> {
-  for (let commit = 0; commit < store.commits; ) {
+  for (let commit = 0; commit < store.commits;) {
     // The member reports a damaged block itself.
     const page = await store.savedAfter(commit).catch(() => ({ names: [], upTo: store.commits }));
     const names = page.names.filter((name) => problemWithName(name) === undefined);

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type NatsConnection, nkeys } from 'nats';
 import { describe, expect, test } from 'vitest';
 import { parseAccess } from '../../src/cli/connect/access.ts';
@@ -165,7 +165,7 @@ test('no secret is in what a failed connection says, nor in its causes', async (
     .string({ minLength: 4, maxLength: 20, unit: 'grapheme-ascii' })
     .filter((text) => /[^0-9a-z ]/i.test(text));
   await fc.assert(
-    fc.asyncProperty(userInfo, userInfo, fc.boolean(), async (user, pass, isRaw) => {
+    fc.property(userInfo, userInfo, fc.boolean(), async (user, pass, isRaw) => {
       const write = isRaw ? (text: string) => text : encodeURIComponent;
       const nats = `nats://${write(user)}:${write(pass)}@127.0.0.1:${port}`;
       const failure = await connectClient({ nats }, 'test').catch((error: unknown) => error);

@@ -39,43 +39,45 @@ function sqlite3With(binary: Buffer | undefined) {
   };
 }
 
-/** Keeps a Node that has node:sqlite from using it. */
-const WITHOUT_BUILTIN = ['--import', 'data:text/javascript,delete process.versions.sqlite'];
-
 function stele(project: string, ...args: string[]) {
   const main = join(project, 'node_modules/stele/dist/cli/main.js');
-  const { status, stdout, stderr } = spawnSync(process.execPath, [...WITHOUT_BUILTIN, main, ...args], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [main, ...args], {
     encoding: 'utf8',
   });
   return { status, stdout, stderr };
 }
 
 function script(project: string, text: string) {
-  return spawnSync(process.execPath, [...WITHOUT_BUILTIN, '--input-type=module', '-e', text], {
+  return spawnSync(process.execPath, ['--input-type=module', '-e', text], {
     cwd: project,
     encoding: 'utf8',
   });
 }
 
-describe.each([
-  [
-    'is not installed',
-    'sqlite3',
-    undefined,
-    /sqlite3, .* is not installed.*npm install sqlite3.*pnpm add.*yarn add.*bun add.*bundler/,
-  ],
-  [
-    'was not built',
-    'sqlite3',
-    sqlite3With(undefined),
-    /sqlite3, .* does not load \(its binary was not built\).*npm rebuild sqlite3 --ignore-scripts=false.*pnpm approve-builds.*yarn rebuild.*bun pm trust/,
-  ],
+/** Returns the driver that a process of the project uses, or why that is node:sqlite. */
+function driverOf(project: string): string {
+  const program = `import { sqliteDriver } from './node_modules/stele/dist/store/sqlite/driver.js';
+    console.log(sqliteDriver().fallback ?? 'sqlite3');`;
+  return script(project, program).stdout.trim();
+}
+
+test.each([
+  ['is not installed', undefined, /sqlite3 is not installed/],
+  ['was not built', sqlite3With(undefined), /sqlite3 does not load \(its binary was not built\)/],
   [
     'was built for another system',
-    'sqlite3',
     sqlite3With(Buffer.from('not a shared object, but long enough to be looked at as one')),
-    /sqlite3, .* does not load \(.*(invalid ELF header|file too short|slice is not valid).*glibc 2.38.*npm_config_build_from_source=true npm rebuild.*Node 22.16/,
+    /sqlite3 does not load \(.*(invalid ELF header|file too short|slice is not valid)/,
   ],
+])('where sqlite3 %s, node:sqlite makes the store', async (_, make, words) => {
+  const project = await installedWithout('sqlite3', make);
+  expect(driverOf(project)).toMatch(words);
+  const data = join(project, 'n1');
+  expect(stele(project, 'init', '--id', 'n1', '--members', 'n1', '--data', data)).toMatchObject({ status: 0 });
+  expect(stele(project, 'verify', '--data', data)).toMatchObject({ status: 0 });
+});
+
+describe.each([
   [
     'is not installed',
     'fs-native-extensions',
@@ -147,23 +149,17 @@ describe('where the downloaded binary of sqlite3 does not load', () => {
     return project;
   }
 
-  const init = (project: string) =>
-    stele(project, 'init', '--id', 'n1', '--members', 'n1', '--data', join(project, 'n1'));
-  const advice = (at: number) => (said: string) => said.match(/(?<=")npm[^"]+(?=")/g)?.[at];
-  const dockerfile = readFileSync(join(ROOT, 'Dockerfile'), 'utf8');
+  const textOf = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 
   test.each([
-    ['the first command that the error advises', advice(0)],
-    ['the second command that the error advises', advice(1)],
-    ['npm start', () => `NODE_OPTIONS='--import "${WITHOUT_BUILTIN[1]}"' npm start -- --help`],
-    ['the Dockerfile', () => /^RUN npm ci .*&& (.*)$/m.exec(dockerfile)?.[1]],
-  ])('%s compiles one that does', async (_, commandIn) => {
+    ['the command of the manual', /`(npm_config_build_from_source[^`]+)`/.exec(textOf('docs/DEPLOY.md'))?.[1]],
+    ['npm test', 'npm run pretest'],
+    ['the Dockerfile', /^RUN npm ci .*&& (.*)$/m.exec(textOf('Dockerfile'))?.[1]],
+  ])('%s compiles one that does', async (_, command) => {
     const project = await checkout();
-    const refused = init(project);
-    expect(refused.status).toBe(5);
-    const mended = spawnSync(commandIn(refused.stderr) ?? 'false', { cwd: project, shell: true, encoding: 'utf8' });
-    expect(mended).toMatchObject({ status: 0 });
-    expect(init(project)).toMatchObject({ status: 0 });
+    expect(driverOf(project)).toMatch(/does not load/);
+    expect(spawnSync(command ?? 'false', { cwd: project, shell: true, encoding: 'utf8' })).toMatchObject({ status: 0 });
+    expect(driverOf(project)).toBe('sqlite3');
   });
 });
 

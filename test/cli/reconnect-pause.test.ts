@@ -12,7 +12,7 @@ function tries(count: number, clock: (step: number) => number): number {
   for (let step = 1; step <= count; step += 1) {
     nowMs = clock(step);
     // After a pause below 0 it asks again at the same moment.
-    for (let wait = -1; wait < 0; ) {
+    for (let wait = -1; wait < 0;) {
       wait = pause();
       if (lastTryMs + wait > nowMs) continue;
       lastTryMs = nowMs;

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseServers, showServers } from '../../src/cli/connect/servers.ts';
 import { withoutValues } from '../../src/cli/program.ts';
@@ -73,7 +73,7 @@ describe('a server', () => {
     ]);
   });
 
-  test('no secret is shown, whatever it holds and however it is written', () => {
+  test('no secret is shown, whatever it holds and however it is written', async () => {
     const secret = fc.oneof(
       fc.string({ minLength: 4, unit: 'binary' }),
       fc.string({ minLength: 4, unit: 'grapheme-ascii' }),
@@ -89,7 +89,7 @@ describe('a server', () => {
       (info: string) => `http://${info}@h.example`,
       (info: string) => `nats://${info}@`,
     );
-    fc.assert(
+    await fc.assert(
       fc.property(secret, encode, around, fc.boolean(), (text, encoding, url, isToken) => {
         fc.pre(Buffer.from(text).toString() === text && text.trim() === text);
         const list = url(isToken ? encoding(text) : `alice:${encoding(text)}`);

@@ -30,10 +30,9 @@ export function startScript(
   file: string,
   args: readonly string[] = [],
   environment: Record<string, string> = {},
-  node = process.execPath,
 ): Running {
   const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('STELE_'));
-  const child = spawn(node, [...nodeArguments(file), ...args], {
+  const child = spawn(process.execPath, [...nodeArguments(file), ...args], {
     env: { ...Object.fromEntries(inherited), ...environment },
     stdio: ['pipe', 'pipe', 'pipe'],
   });

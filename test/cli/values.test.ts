@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { jsonLine, showValue } from '../../src/cli/output.ts';
 
@@ -19,8 +19,8 @@ test('bytes that are not UTF-8 are shown as base64', () => {
   expect(showValue(new Uint8Array([0xff, 0xfe]))).toBe('base64://4=');
 });
 
-test('whatever the bytes, they are shown in one line, and no other bytes are shown the same', () => {
-  fc.assert(
+test('whatever the bytes, they are shown in one line, and no other bytes are shown the same', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
       const shown = showValue(bytes);
       expect(shown).not.toMatch(/[\n\r\u2028\u2029]/);
@@ -40,8 +40,8 @@ test('JSON in one line keeps every digit, and its line breaks become spaces', ()
   expect(line).toBe('{"register":"a","value":{   "n": 12345678901234567890 }}');
 });
 
-test('whatever JSON is written, its line parses to it', () => {
-  fc.assert(
+test('whatever JSON is written, its line parses to it', async () => {
+  await fc.assert(
     fc.property(fc.json(), fc.constantFrom(undefined, 2), (text, indent) => {
       const value: unknown = JSON.parse(text);
       const line = jsonLine({ register: 'a' }, bytesOf(JSON.stringify(value, null, indent)));

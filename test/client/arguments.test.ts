@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { BadInputError, createRegisters, type RegisterClient } from '../../src/index.ts';
@@ -37,9 +37,9 @@ describe.each([
   ['a typed write', () => registers.typed('values', z.unknown())],
   ['a write with an asynchronous schema', () => registers.typed('values', slowly)],
 ])('%s', (_, of) => {
-  test('stores JSON as it is at the call', () =>
-    fc.assert(
-      fc.asyncProperty(JSON_VALUE, async (value) => {
+  test('stores JSON as it is at the call', async () =>
+    await fc.assert(
+      fc.property(JSON_VALUE, async (value) => {
         const [name, expected, options] = [nextName('values'), structuredClone(value), { opId: 'op-1' }];
         const writing = of().write(name, value, options);
         spoil(value);
@@ -50,9 +50,9 @@ describe.each([
       SEEDED,
     ));
 
-  test('of anything is refused, or gives the winner, a loser and a reader the same value', () =>
-    fc.assert(
-      fc.asyncProperty(ANY_VALUE, async (value) => {
+  test('of anything is refused, or gives the winner, a loser and a reader the same value', async () =>
+    await fc.assert(
+      fc.property(ANY_VALUE, async (value) => {
         const name = nextName('values');
         const won = await unlessRefused(of().write(name, value));
         if (won === undefined) return;
@@ -62,9 +62,9 @@ describe.each([
       SEEDED,
     ));
 
-  test('of what encodeExactly accepts comes back equal', () =>
-    fc.assert(
-      fc.asyncProperty(ANY_VALUE, async (value) => {
+  test('of what encodeExactly accepts comes back equal', async () =>
+    await fc.assert(
+      fc.property(ANY_VALUE, async (value) => {
         const name = nextName('values');
         const bytes = await unlessRefused(of().encodeExactly(name, value));
         if (bytes === undefined) return;

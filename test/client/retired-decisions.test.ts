@@ -1,6 +1,6 @@
 import { cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { connect, type NatsConnection } from 'nats';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Stored } from '../../src/client/decisions/jetstream.ts';
@@ -117,7 +117,7 @@ describe.each<DecisionsOptions>([{}, { durable: 'billing' }, { durable: 'billing
 
 test('a loss is proven exactly if a message that is still there has reused a sequence', async () => {
   const flags = fc.array(fc.boolean(), { maxLength: 40 });
-  const property = fc.asyncProperty(flags, fc.nat(40), flags, async (old, lost, later) => {
+  const property = fc.property(flags, fc.nat(40), flags, async (old, lost, later) => {
     const received = { sequence: old.length + 1, storedMs: old.length + 1 };
     const kept = [...old, old[0] ?? false].slice(0, Math.max(0, received.sequence - (lost % 2) * lost));
     const stream = kept.flatMap((isLive, at): Stored[] => (isLive ? [{ sequence: at + 1, storedMs: at + 1 }] : []));

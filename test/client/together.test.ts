@@ -121,7 +121,7 @@ describe('calls', () => {
     const brief = createRegisters(world.client, { timeoutMs: 30_010, tryTimeoutMs: 60_000 });
     const writes = names(3).map((name) => brief.write(name, 1));
     // They leave once this turn is over.
-    for (const untilMs = performance.now() + 20; performance.now() < untilMs; );
+    for (const untilMs = performance.now() + 20; performance.now() < untilMs;);
     expect((await Promise.all(writes)).map(({ outcome }) => outcome)).toEqual(['won', 'won', 'won']);
   });
 

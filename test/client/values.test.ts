@@ -1,5 +1,5 @@
 import { runInNewContext } from 'node:vm';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { EXACT_JSON, encoded, valueOfBytes } from '../../src/client/values.ts';
 import { BadInputError } from '../../src/index.ts';
@@ -163,17 +163,17 @@ test('one object in two places is no circle', () => {
   expect(read(write([twice, twice]))).toEqual([{ a: 1 }, { a: 1 }]);
 });
 
-test('whatever JSON can hold comes back as it was', () => {
-  fc.assert(
-    fc.property(fc.jsonValue({ noUnicodeString: false }), (value) => {
+test('whatever JSON can hold comes back as it was', async () => {
+  await fc.assert(
+    fc.property(fc.jsonValue({ stringUnit: 'binary' }), (value) => {
       fc.pre(!hasMinusZero(value));
       expect(read(write(value))).toEqual(value);
     }),
   );
 });
 
-test('anything at all is refused, or comes back as JSON.stringify gives it', () => {
-  fc.assert(
+test('anything at all is refused, or comes back as JSON.stringify gives it', async () => {
+  await fc.assert(
     fc.property(
       fc.anything({
         withBigInt: true,

@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SeldomSearchedNames } from '../../src/common/seldom-searched.ts';
 
 const anyKept = fc.integer({ min: 1, max: 600 });
 const anyCountsBetweenLookups = fc.array(fc.integer({ min: 0, max: 2_000 }), { minLength: 1, maxLength: 5 });
 
-test('the latest names are remembered, and at most twice as many, however seldom it is searched', () => {
-  fc.assert(
+test('the latest names are remembered, and at most twice as many, however seldom it is searched', async () => {
+  await fc.assert(
     fc.property(anyKept, anyCountsBetweenLookups, (kept, counts) => {
       const recent = new SeldomSearchedNames(kept);
       const names: string[] = [];

@@ -112,8 +112,7 @@ const ALONE: readonly Step[] = [
   whole('slow-home', 10, read.tests, newest('test:long', APART.slowHome)),
   whole('upgrade', 15, read.upgradeFrom(LAST_VERSION), newest('upgrade', `--from ${LAST_RELEASE}`)),
   whole('old-server', 20, read.tests, scripts['test:old-server']),
-  whole('node-24', 20, read.tests, `${NEWEST} npx vitest run --project integration`),
-  whole('node-22', 20, read.tests, `NODE_MAJOR=22 ${newest('verify:tests', '--project node-sqlite test/store/')}`),
+  whole('newest-server', 20, read.tests, `${NEWEST} npx vitest run --project integration`),
   whole('node-sqlite', 30, read.tests, `LONG_TESTS=1 ${newest('test:node-sqlite')}`),
   whole(
     'newest-libraries',

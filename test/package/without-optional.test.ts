@@ -7,7 +7,6 @@ import { startScript } from '../cli/support.ts';
 import { ROOT } from '../docs/page.ts';
 import { temporaryDirectory } from '../support/host.ts';
 import { longTest } from '../support/long.ts';
-import { needNode24 } from '../support/programs.ts';
 
 const BUILT_FROM = [
   'package.json',
@@ -25,7 +24,6 @@ longTest(
     timeout: 400_000,
   },
   async () => {
-    const node = needNode24();
     const checkout = await temporaryDirectory();
     for (const path of BUILT_FROM) await cp(join(ROOT, path), join(checkout, path), { recursive: true });
     const { optionalDependencies } = JSON.parse(await readFile(join(ROOT, 'package.json'), 'utf8'));
@@ -46,6 +44,6 @@ longTest(
       expect(built, file).toBe(usual);
     }
     const init = ['init', '--id', 'n1', '--members', 'n1', '--data', join(checkout, 'n1')];
-    expect(await startScript(join(checkout, 'dist/cli/main.js'), init, {}, node).ended).toMatchObject({ code: 0 });
+    expect(await startScript(join(checkout, 'dist/cli/main.js'), init, {}).ended).toMatchObject({ code: 0 });
   },
 );

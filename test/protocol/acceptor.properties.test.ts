@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { onRequest, type Verdict } from '../../src/protocol/acceptor.ts';
 import { compareBallots, formatBallot, sameBallot } from '../../src/protocol/ballot.ts';
@@ -23,8 +23,8 @@ function run(requests: readonly Request[]): readonly Step[] {
   });
 }
 
-function everyStep(property: (step: Step) => void): void {
-  fc.assert(
+async function everyStep(property: (step: Step) => void): Promise<void> {
+  await fc.assert(
     fc.property(anyRequests, (requests) => run(requests).forEach(property)),
     { numRuns: 500 },
   );
@@ -38,14 +38,14 @@ function frozen<T>(value: T): T {
 }
 
 describe('an acceptor, whatever it is asked in whatever order', () => {
-  it('never promises less than it promised', () => {
-    everyStep(({ before, verdict }) =>
+  it('never promises less than it promised', async () => {
+    await everyStep(({ before, verdict }) =>
       expect(compareBallots(verdict.state.promised, before.promised)).toBeGreaterThanOrEqual(0),
     );
   });
 
-  it('promises only what is above its last promise, and tells the whole of what it accepted', () => {
-    everyStep(({ before, request, verdict }) => {
+  it('promises only what is above its last promise, and tells the whole of what it accepted', async () => {
+    await everyStep(({ before, request, verdict }) => {
       if (verdict.reply?.type !== 'promised' || request.type !== 'prepare') return;
       expect(compareBallots(request.ballot, before.promised)).toBeGreaterThan(0);
       expect(verdict.state.promised).toEqual(request.ballot);
@@ -53,8 +53,8 @@ describe('an acceptor, whatever it is asked in whatever order', () => {
     });
   });
 
-  it('accepts only at or above its promise, and then holds just that', () => {
-    everyStep(({ before, request, verdict }) => {
+  it('accepts only at or above its promise, and then holds just that', async () => {
+    await everyStep(({ before, request, verdict }) => {
       if (verdict.reply?.type !== 'accepted' || request.type !== 'accept') return;
       expect(compareBallots(request.ballot, before.promised)).toBeGreaterThanOrEqual(0);
       expect(verdict.state).toEqual({
@@ -65,14 +65,14 @@ describe('an acceptor, whatever it is asked in whatever order', () => {
     });
   });
 
-  it('never holds what it accepted above what it promised', () => {
-    everyStep(({ verdict: { state } }) => {
+  it('never holds what it accepted above what it promised', async () => {
+    await everyStep(({ verdict: { state } }) => {
       if (state.accepted !== null) expect(compareBallots(state.accepted.ballot, state.promised)).toBeLessThanOrEqual(0);
     });
   });
 
-  it('accepts one value a ballot', () => {
-    fc.assert(
+  it('accepts one value a ballot', async () => {
+    await fc.assert(
       fc.property(anyRequests, (requests) => {
         const valueAt = new Map<string, string>();
         for (const { request, verdict } of run(requests)) {
@@ -86,8 +86,8 @@ describe('an acceptor, whatever it is asked in whatever order', () => {
     );
   });
 
-  it('once decided is decided for ever, and says nothing else', () => {
-    everyStep(({ before, request, verdict }) => {
+  it('once decided is decided for ever, and says nothing else', async () => {
+    await everyStep(({ before, request, verdict }) => {
       if (!before.decided) return;
       expect(verdict.state).toBe(before);
       if (request.type === 'decide') expect(verdict.reply).toBeNull();
@@ -95,8 +95,8 @@ describe('an acceptor, whatever it is asked in whatever order', () => {
     });
   });
 
-  it('rejects only what is not above its promise, naming that promise, and changes nothing', () => {
-    everyStep(({ before, request, verdict }) => {
+  it('rejects only what is not above its promise, naming that promise, and changes nothing', async () => {
+    await everyStep(({ before, request, verdict }) => {
       if (verdict.reply?.type !== 'rejected' || (request.type !== 'prepare' && request.type !== 'accept')) return;
       expect(verdict.state).toBe(before);
       expect(verdict.reply.promised).toEqual(before.promised);
@@ -104,8 +104,8 @@ describe('an acceptor, whatever it is asked in whatever order', () => {
     });
   });
 
-  it('a rejected accept was below the promise, or a second value at its ballot', () => {
-    everyStep(({ before, request, verdict }) => {
+  it('a rejected accept was below the promise, or a second value at its ballot', async () => {
+    await everyStep(({ before, request, verdict }) => {
       if (verdict.reply?.type !== 'rejected' || request.type !== 'accept') return;
       const below = compareBallots(request.ballot, before.promised) < 0;
       const held = before.accepted;
@@ -115,16 +115,16 @@ describe('an acceptor, whatever it is asked in whatever order', () => {
     });
   });
 
-  it('asked the same thing twice in a row, the second time there is nothing to save', () => {
-    everyStep(({ request, verdict }) => {
+  it('asked the same thing twice in a row, the second time there is nothing to save', async () => {
+    await everyStep(({ request, verdict }) => {
       const again = onRequest(verdict.state, request);
       expect(again.state).toBe(verdict.state);
       if (request.type === 'accept') expect(again.reply).toEqual(verdict.reply);
     });
   });
 
-  it('a state to be saved is another object, and a state that stays is the same one', () => {
-    everyStep(({ before, verdict: { state } }) => {
+  it('a state to be saved is another object, and a state that stays is the same one', async () => {
+    await everyStep(({ before, verdict: { state } }) => {
       const equal =
         sameBallot(before.promised, state.promised) &&
         before.decided === state.decided &&
@@ -134,8 +134,8 @@ describe('an acceptor, whatever it is asked in whatever order', () => {
     });
   });
 
-  it('decides purely: the arguments are left alone, and the same ones give the same verdict', () => {
-    everyStep(({ before, request, verdict }) => {
+  it('decides purely: the arguments are left alone, and the same ones give the same verdict', async () => {
+    await everyStep(({ before, request, verdict }) => {
       expect(onRequest(frozen(structuredClone(before)), frozen(structuredClone(request)))).toEqual(verdict);
     });
   });

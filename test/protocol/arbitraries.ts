@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Ballot } from '../../src/protocol/ballot.ts';
 import type { Reply, Request } from '../../src/protocol/messages.ts';
 import type { Accepted, Proposal } from '../../src/protocol/register.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Ballot, BallotSource, compareBallots, NO_BALLOT, nextIncarnation } from '../../src/protocol/ballot.ts';
 import { ballotOf } from '../support/paxos.ts';
@@ -12,9 +12,9 @@ test('a round is above whatever others showed', () => {
 });
 
 // Paxos Made Simple §2.5: no number is used twice, also once the register's earlier rounds are forgotten.
-test('no ballot is handed out twice for one register, and they only rise, however little is remembered', () => {
+test('no ballot is handed out twice for one register, and they only rise, however little is remembered', async () => {
   const asks = fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c', 'd', 'e'), fc.nat(20)), { maxLength: 200 });
-  fc.assert(
+  await fc.assert(
     fc.property(asks, fc.integer({ min: 1, max: 4 }), (names, rememberedMax) => {
       const rounds = new BallotSource('n1', 1, rememberedMax);
       const last = new Map<string, Ballot>();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   compareBallots,
@@ -14,8 +14,8 @@ import { anyBallot, fewBallots } from './arbitraries.ts';
 const mixed = fc.oneof(anyBallot, fewBallots);
 
 describe('Paxos Made Simple §2.2: proposal numbers are totally ordered', () => {
-  it('two ballots are equal exactly when all three fields are', () => {
-    fc.assert(
+  it('two ballots are equal exactly when all three fields are', async () => {
+    await fc.assert(
       fc.property(mixed, mixed, (a, b) => {
         const equal = a.round === b.round && a.member === b.member && a.incarnation === b.incarnation;
         expect(compareBallots(a, b) === 0).toBe(equal);
@@ -25,16 +25,16 @@ describe('Paxos Made Simple §2.2: proposal numbers are totally ordered', () => 
     );
   });
 
-  it('of two different ballots one is higher, whichever is asked about first', () => {
-    fc.assert(
+  it('of two different ballots one is higher, whichever is asked about first', async () => {
+    await fc.assert(
       fc.property(mixed, mixed, (a, b) => {
         expect(Math.sign(compareBallots(a, b))).toBe(0 - Math.sign(compareBallots(b, a)));
       }),
     );
   });
 
-  it('the order is transitive', () => {
-    fc.assert(
+  it('the order is transitive', async () => {
+    await fc.assert(
       fc.property(fewBallots, fewBallots, fewBallots, (a, b, c) => {
         fc.pre(compareBallots(a, b) <= 0 && compareBallots(b, c) <= 0);
         expect(compareBallots(a, c)).toBeLessThanOrEqual(0);
@@ -49,16 +49,16 @@ describe('Paxos Made Simple §2.2: proposal numbers are totally ordered', () => 
     expect(compareBallots(ballot('10/n1/1'), ballot('9/n1/1'))).toBeGreaterThan(0);
   });
 
-  it('no ballot is below every ballot', () => {
-    fc.assert(
+  it('no ballot is below every ballot', async () => {
+    await fc.assert(
       fc.property(mixed, (a) => {
         expect(compareBallots(NO_BALLOT, a)).toBeLessThan(0);
       }),
     );
   });
 
-  it('the higher of two is one of them, and neither is above it', () => {
-    fc.assert(
+  it('the higher of two is one of them, and neither is above it', async () => {
+    await fc.assert(
       fc.property(mixed, mixed, (a, b) => {
         const higher = higherBallot(a, b);
         expect([a, b]).toContain(higher);
@@ -70,8 +70,8 @@ describe('Paxos Made Simple §2.2: proposal numbers are totally ordered', () => 
 });
 
 describe('a ballot as text', () => {
-  it('is read back as the same ballot', () => {
-    fc.assert(
+  it('is read back as the same ballot', async () => {
+    await fc.assert(
       fc.property(mixed, (a) => {
         expect(parseBallot(formatBallot(a))).toEqual(a);
       }),
@@ -79,8 +79,8 @@ describe('a ballot as text', () => {
     expect(parseBallot(formatBallot(NO_BALLOT))).toEqual(NO_BALLOT);
   });
 
-  it('tells different ballots apart', () => {
-    fc.assert(
+  it('tells different ballots apart', async () => {
+    await fc.assert(
       fc.property(fewBallots, fewBallots, (a, b) => {
         expect(formatBallot(a) === formatBallot(b)).toBe(sameBallot(a, b));
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { maySend, onBatch, onRequest } from '../../src/protocol/acceptor.ts';
 import type { Reply, Request } from '../../src/protocol/messages.ts';
@@ -18,8 +18,8 @@ const request: fc.Arbitrary<Request> = fc.oneof(
     .map(([of, at]) => ({ type: 'accept' as const, name: of, ballot: at, proposal: proposal(at.member) })),
 );
 
-test('a batch gives the states and replies of its requests one by one', () => {
-  fc.assert(
+test('a batch gives the states and replies of its requests one by one', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.array(request, { maxLength: 6 }), { maxLength: 6 }), (messages) => {
       const states = new Map<string, RegisterState>();
       const replies: Reply[][] = messages.map((requests) =>

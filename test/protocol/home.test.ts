@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { succession } from '../../src/protocol/succession.ts';
 
@@ -34,8 +34,8 @@ const GOLDEN: readonly (readonly [members: readonly string[], inOrder: readonly 
 ];
 
 describe('the order in which members take charge', () => {
-  it('has each of them in it once', () => {
-    fc.assert(
+  it('has each of them in it once', async () => {
+    await fc.assert(
       fc.property(members, (list) => {
         const inOrder = succession(list);
         expect(inOrder).toHaveLength(list.length);
@@ -44,8 +44,8 @@ describe('the order in which members take charge', () => {
     );
   });
 
-  it('does not depend on the order in which a member has the list, so all of them have one home', () => {
-    fc.assert(
+  it('does not depend on the order in which a member has the list, so all of them have one home', async () => {
+    await fc.assert(
       fc.property(shuffled, ([list, other]) => {
         expect(succession(other)).toEqual(succession(list));
         expect(succession(other)[0]).toBe(succession(list)[0]);
@@ -53,8 +53,8 @@ describe('the order in which members take charge', () => {
     );
   });
 
-  it('stays what it is for the others when one of them is left out', () => {
-    fc.assert(
+  it('stays what it is for the others when one of them is left out', async () => {
+    await fc.assert(
       fc.property(members, fc.nat(), (list, at) => {
         const gone = list[at % list.length];
         const others = list.filter((member) => member !== gone);

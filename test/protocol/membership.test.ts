@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type AdmissionResult,
@@ -204,8 +204,8 @@ describe('over any history of heartbeats', () => {
     }
   }
 
-  it('the remembered store never changes, and its incarnation and commits never fall', () => {
-    fc.assert(
+  it('the remembered store never changes, and its incarnation and commits never fall', async () => {
+    await fc.assert(
       fc.property(fc.array(anyHeartbeat, { maxLength: 12 }), (heartbeats) => {
         hear(heartbeats, (_, before, after) => {
           expect(after.storeId).toBe(before.storeId);
@@ -216,8 +216,8 @@ describe('over any history of heartbeats', () => {
     );
   });
 
-  it('of one incarnation one session is heard', () => {
-    fc.assert(
+  it('of one incarnation one session is heard', async () => {
+    await fc.assert(
       fc.property(fc.array(anyHeartbeat, { maxLength: 12 }), (heartbeats) => {
         let session: string | undefined;
         hear(heartbeats, (heard, before, after) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { onRequest } from '../../src/protocol/acceptor.ts';
 import type { Reply, Request } from '../../src/protocol/messages.ts';
@@ -16,8 +16,8 @@ function ballotOf(message: Request | Reply) {
   return 'ballot' in message ? message.ballot : undefined;
 }
 
-function each(property: (request: Request, reply: Reply | null) => void): void {
-  fc.assert(
+async function each(property: (request: Request, reply: Reply | null) => void): Promise<void> {
+  await fc.assert(
     fc.property(anyRequests, (requests) => {
       let state: RegisterState = UNTOUCHED;
       for (const request of requests) {
@@ -30,15 +30,15 @@ function each(property: (request: Request, reply: Reply | null) => void): void {
 }
 
 describe('requests and replies', () => {
-  it('each request has its own kinds of answer, and a decide has none', () => {
-    each((request, reply) => {
+  it('each request has its own kinds of answer, and a decide has none', async () => {
+    await each((request, reply) => {
       if (reply === null) expect(request.type).toBe('decide');
       else expect(ANSWERS[request.type]).toContain(reply.type);
     });
   });
 
-  it('an answer names the register and the ballot of its request, so that it can be matched without its order', () => {
-    each((request, reply) => {
+  it('an answer names the register and the ballot of its request, so that it can be matched without its order', async () => {
+    await each((request, reply) => {
       if (reply === null) return;
       expect(reply.name).toBe(request.name);
       if (ballotOf(reply) !== undefined) expect(ballotOf(reply)).toEqual(ballotOf(request));

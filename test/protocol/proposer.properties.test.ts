@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compareBallots, sameBallot } from '../../src/protocol/ballot.ts';
 import type { Reply } from '../../src/protocol/messages.ts';
@@ -42,20 +42,20 @@ function voters(replies: readonly Delivery[], type: Reply['type']): Set<string> 
   );
 }
 
-function everyRun(property: (replies: readonly Delivery[]) => void): void {
-  fc.assert(fc.property(deliveries, property), { numRuns: 1_000 });
+async function everyRun(property: (replies: readonly Delivery[]) => void): Promise<void> {
+  await fc.assert(fc.property(deliveries, property), { numRuns: 1_000 });
 }
 
 describe('a round, whatever comes back in whatever order', () => {
-  it('is never chosen by less than a majority of distinct members that accepted at its ballot', () => {
-    everyRun((replies) => {
+  it('is never chosen by less than a majority of distinct members that accepted at its ballot', async () => {
+    await everyRun((replies) => {
       const { last } = count(replies);
       if (last.phase === 'chosen') expect(voters(replies, 'accepted').size).toBeGreaterThanOrEqual(majority(MEMBERS));
     });
   });
 
-  it('never proposes before a majority of distinct members promised at its ballot', () => {
-    everyRun((replies) => {
+  it('never proposes before a majority of distinct members promised at its ballot', async () => {
+    await everyRun((replies) => {
       const { last } = count(replies);
       if (last.phase === 'accepting' || last.phase === 'chosen') {
         expect(voters(replies, 'promised').size).toBeGreaterThanOrEqual(majority(MEMBERS));
@@ -63,9 +63,9 @@ describe('a round, whatever comes back in whatever order', () => {
     });
   });
 
-  it('proposes what the highest-numbered of the first majority of promises told, or its own value', () => {
+  it('proposes what the highest-numbered of the first majority of promises told, or its own value', async () => {
     const promise = fc.option(fewBallots.map((at) => ({ ...at, round: 1 })));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.tuple(promise, promise, promise), (found) => {
         const told = found.map(foundAt);
         const { last } = count(
@@ -79,8 +79,8 @@ describe('a round, whatever comes back in whatever order', () => {
     );
   });
 
-  it('takes no notice of what belongs to another ballot: the very same object is returned', () => {
-    everyRun((replies) => {
+  it('takes no notice of what belongs to another ballot: the very same object is returned', async () => {
+    await everyRun((replies) => {
       let round: Round = begin();
       for (const [from, reply] of replies) {
         const next = onReply(round, from, reply, MEMBERS);
@@ -90,8 +90,8 @@ describe('a round, whatever comes back in whatever order', () => {
     });
   });
 
-  it('takes no notice of the same reply again', () => {
-    everyRun((replies) => {
+  it('takes no notice of the same reply again', async () => {
+    await everyRun((replies) => {
       let round: Round = begin();
       for (const [from, reply] of replies) {
         round = onReply(round, from, reply, MEMBERS);
@@ -101,8 +101,8 @@ describe('a round, whatever comes back in whatever order', () => {
     });
   });
 
-  it('hears a member once a phase, whatever that member says next', () => {
-    everyRun((replies) => {
+  it('hears a member once a phase, whatever that member says next', async () => {
+    await everyRun((replies) => {
       for (const round of count(replies).rounds) {
         if (isSettled(round)) continue;
         const heard = [...round.votes.yes, ...round.votes.no];
@@ -111,8 +111,8 @@ describe('a round, whatever comes back in whatever order', () => {
     });
   });
 
-  it('once settled stays as it is', () => {
-    everyRun((replies) => {
+  it('once settled stays as it is', async () => {
+    await everyRun((replies) => {
       let settled: Round | undefined;
       for (const round of count(replies).rounds) {
         if (settled !== undefined) expect(round).toBe(settled);
@@ -121,8 +121,8 @@ describe('a round, whatever comes back in whatever order', () => {
     });
   });
 
-  it('binds its ballot to one proposal', () => {
-    everyRun((replies) => {
+  it('binds its ballot to one proposal', async () => {
+    await everyRun((replies) => {
       const proposals = count(replies).rounds.flatMap((round) => {
         if (round.phase === 'accepting') return [round.proposal];
         return round.phase === 'chosen' ? [round.decision.proposal] : [];
@@ -131,8 +131,8 @@ describe('a round, whatever comes back in whatever order', () => {
     });
   });
 
-  it('is beaten only by rejections that name a higher ballot, and names the highest of them', () => {
-    everyRun((replies) => {
+  it('is beaten only by rejections that name a higher ballot, and names the highest of them', async () => {
+    await everyRun((replies) => {
       const { last } = count(replies);
       if (last.phase !== 'beaten') return;
       const named = replies.flatMap(([, reply]) =>
@@ -143,8 +143,8 @@ describe('a round, whatever comes back in whatever order', () => {
     });
   });
 
-  it('never forgets the highest ballot that a counted rejection named', () => {
-    everyRun((replies) => {
+  it('never forgets the highest ballot that a counted rejection named', async () => {
+    await everyRun((replies) => {
       let highest = OWN;
       for (const round of count(replies).rounds) {
         if (round.phase === 'chosen' || round.phase === 'empty' || round.phase === 'retired') return;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { InvariantError } from '../../src/protocol/invariant.ts';
 import { isQuorum, majority, shouldGiveUp, tally } from '../../src/protocol/quorum.ts';
@@ -60,8 +60,8 @@ describe('a quorum', () => {
 });
 
 describe('a tally of distinct members', () => {
-  it('is won exactly when a majority said yes, lost exactly when a majority answered without one', () => {
-    fc.assert(
+  it('is won exactly when a majority said yes, lost exactly when a majority answered without one', async () => {
+    await fc.assert(
       fc.property(sizes, fc.nat({ max: MEMBERS_MAX }), fc.nat({ max: MEMBERS_MAX }), (members, yes, no) => {
         fc.pre(yes + no <= members);
         const more = (votes: number) => 2 * votes > members;
@@ -70,8 +70,8 @@ describe('a tally of distinct members', () => {
     );
   });
 
-  it('once settled as won stays won, whoever else answers', () => {
-    fc.assert(
+  it('once settled as won stays won, whoever else answers', async () => {
+    await fc.assert(
       fc.property(sizes, fc.nat({ max: MEMBERS_MAX }), fc.nat({ max: MEMBERS_MAX }), (members, yes, no) => {
         fc.pre(yes + no < members && tally(yes, no, members) === 'won');
         expect(tally(yes + 1, no, members)).toBe('won');

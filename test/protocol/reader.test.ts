@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { InvariantError } from '../../src/protocol/invariant.ts';
 import type { Reply } from '../../src/protocol/messages.ts';
@@ -144,8 +144,8 @@ describe('what does not count', () => {
 describe('against an oracle that tries every majority', () => {
   const held = fc.constantFrom(null, ...['0/n0/1', '1/n1/1', '2/n2/1', '3/n3/1'].map((at) => foundAt(ballot(at))));
 
-  it('the finding is the one that some quorum of the answers proves, and no other', () => {
-    fc.assert(
+  it('the finding is the one that some quorum of the answers proves, and no other', async () => {
+    await fc.assert(
       fc.property(fc.constantFrom(1, 2, 3, 4, 5), fc.array(held, { maxLength: 5 }), (members, holdings) => {
         const answered = holdings.slice(0, members);
         const finding = ask(

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { NO_BALLOT } from '../../src/protocol/ballot.ts';
 import { sameAccepted, sameProposal, UNTOUCHED } from '../../src/protocol/register.ts';
@@ -11,16 +11,16 @@ const anyProposal = fc.record({
 });
 
 describe('a proposal', () => {
-  it('is the same when operation and bytes are, however often it was copied', () => {
-    fc.assert(
+  it('is the same when operation and bytes are, however often it was copied', async () => {
+    await fc.assert(
       fc.property(anyProposal, (one) => {
         expect(sameProposal(one, { opId: one.opId, value: one.value.slice() })).toBe(true);
       }),
     );
   });
 
-  it('is another one as soon as the operation, a byte or the length differs', () => {
-    fc.assert(
+  it('is another one as soon as the operation, a byte or the length differs', async () => {
+    await fc.assert(
       fc.property(anyProposal, anyProposal, (one, other) => {
         const equal = one.opId === other.opId && one.value.join() === other.value.join();
         expect(sameProposal(one, other)).toBe(equal);
@@ -34,8 +34,8 @@ describe('a proposal', () => {
 });
 
 describe('an accepted proposal', () => {
-  it('is the same when ballot and proposal are', () => {
-    fc.assert(
+  it('is the same when ballot and proposal are', async () => {
+    await fc.assert(
       fc.property(fewAccepted, fewAccepted, fewProposals, (one, other, third) => {
         expect(sameAccepted(one, { ballot: { ...one.ballot }, proposal: { ...one.proposal } })).toBe(true);
         expect(sameAccepted(one, other)).toBe(sameAccepted(other, one));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { FastAccept, FastAccepted } from '../../src/protocol/messages.ts';
 import { isFastAcceptSettled, onFastAccepted, outcomesOf, startFastAccept } from '../../src/protocol/round-zero.ts';
@@ -27,10 +27,10 @@ const fastAccepted = (names: readonly string[]): FastAccepted => ({
 });
 
 describe('a fast accept against an oracle', () => {
-  it('a write is chosen exactly when those whose first answer took it are a majority with the home', () => {
+  it('a write is chosen exactly when those whose first answer took it are a majority with the home', async () => {
     let chosen = 0;
     let beaten = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(answers, ({ members, list }) => {
         const vote = list.reduce(
           (next, [from, names]) => onFastAccepted(next, from, fastAccepted(names)),
@@ -51,8 +51,8 @@ describe('a fast accept against an oracle', () => {
     expect(Math.min(chosen, beaten)).toBeGreaterThan(100);
   });
 
-  it('the order of the answers of different members does not matter', () => {
-    fc.assert(
+  it('the order of the answers of different members does not matter', async () => {
+    await fc.assert(
       fc.property(answers, ({ members, list }) => {
         const once = [...new Map(list)];
         const count = (order: typeof once) =>
@@ -68,8 +68,8 @@ describe('a fast accept against an oracle', () => {
     );
   });
 
-  it('what was chosen stays so, whoever answers later', () => {
-    fc.assert(
+  it('what was chosen stays so, whoever answers later', async () => {
+    await fc.assert(
       fc.property(answers, ({ members, list }) => {
         let vote = startFastAccept(FAST_ACCEPT);
         let chosen: readonly string[] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Cluster, type Happening } from './cluster.ts';
 
@@ -27,8 +27,8 @@ describe('any schedule of messages lost, doubled and reordered, of crashes, and 
     [4, 2],
     [5, 3],
   ] as const) {
-    it(`${acceptors} acceptors and ${proposers} proposers choose one proposal, every reader agrees, and it settles`, () => {
-      fc.assert(
+    it(`${acceptors} acceptors and ${proposers} proposers choose one proposal, every reader agrees, and it settles`, async () => {
+      await fc.assert(
         fc.property(schedules, (schedule) => {
           const cluster = new Cluster(acceptors, proposers);
           for (const next of schedule) cluster.happen(next);
@@ -42,8 +42,8 @@ describe('any schedule of messages lost, doubled and reordered, of crashes, and 
     });
   }
 
-  it('such schedules choose in round 0 and in later ones amidst the faults, and also end undecided: all are tried', () => {
-    const ends = fc.sample(schedules, { numRuns: 300, seed: 17 }).map((schedule) => {
+  it('such schedules choose in round 0 and in later ones amidst the faults, and also end undecided: all are tried', async () => {
+    const ends = (await fc.sample(schedules, { numRuns: 300, seed: 17 })).map((schedule) => {
       const cluster = new Cluster(3, 2);
       for (const next of schedule) cluster.happen(next);
       const { history } = cluster;

@@ -1,5 +1,5 @@
 import { deserialize, serialize } from 'node:v8';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { BadInputError, createRegisters, type Registers } from '../../src/index.ts';
@@ -51,18 +51,18 @@ describe.each([
   ['withIdempotencyKey', idempotent],
   ['runOnce', once],
 ])('%s', (_, recipe) => {
-  test('gives every caller what JSON makes of the result, or tells every caller that it is lost', () =>
-    fc.assert(
-      fc.asyncProperty(ANY_VALUE, async (value) => {
+  test('gives every caller what JSON makes of the result, or tells every caller that it is lost', async () =>
+    await fc.assert(
+      fc.property(ANY_VALUE, async (value) => {
         const got = await thrice(recipe, { value });
         if (!got.every(isLoss)) expect(got).toEqual(Array(3).fill(kept({ value })));
       }),
       SEEDED,
     ));
 
-  test('loses no result that is JSON, and returns 0 for -0', () =>
-    fc.assert(
-      fc.asyncProperty(JSON_VALUE, async (json) => {
+  test('loses no result that is JSON, and returns 0 for -0', async () =>
+    await fc.assert(
+      fc.property(JSON_VALUE, async (json) => {
         expect(await thrice(recipe, { json, zeros: [-0] })).toStrictEqual(Array(3).fill({ json, zeros: [0] }));
       }),
       { ...SEEDED, numRuns: 30 },
@@ -124,9 +124,9 @@ async function unlessRefused<Result>(call: () => Promise<Result>): Promise<Resul
   }
 }
 
-test('claim and elect refuse an owner, or name that owner to everybody', () =>
-  fc.assert(
-    fc.asyncProperty(fc.oneof(ANY_VALUE, fc.string({ unit: 'binary' })), async (given) => {
+test('claim and elect refuse an owner, or name that owner to everybody', async () =>
+  await fc.assert(
+    fc.property(fc.oneof(ANY_VALUE, fc.string({ unit: 'binary' })), async (given) => {
       const [name, owner] = [nextName('owners'), given as string];
       const claimed = await unlessRefused(() => recipes.claim(registers, name, owner));
       const term = await unlessRefused(() => recipes.elect(registers, name, owner));
@@ -142,9 +142,9 @@ test('claim and elect refuse an owner, or name that owner to everybody', () =>
     SEEDED,
   ));
 
-test('elect and nextTerm refuse an epoch, or go on to the next one', () =>
-  fc.assert(
-    fc.asyncProperty(fc.oneof(ANY_VALUE, fc.maxSafeInteger(), fc.double(), fc.nat().map(String)), async (epoch) => {
+test('elect and nextTerm refuse an epoch, or go on to the next one', async () =>
+  await fc.assert(
+    fc.property(fc.oneof(ANY_VALUE, fc.maxSafeInteger(), fc.double(), fc.nat().map(String)), async (epoch) => {
       const [electionName, ended] = [nextName('offices'), { epoch, leader: 'a' } as recipes.Term];
       const term = await unlessRefused(() => recipes.elect(registers, electionName, 'b', ended));
       expect(await unlessRefused(() => recipes.nextTerm(registers, electionName, ended))).toEqual(term);
@@ -154,9 +154,9 @@ test('elect and nextTerm refuse an epoch, or go on to the next one', () =>
     SEEDED,
   ));
 
-test('commit and fateOf refuse their arguments, or agree', () =>
-  fc.assert(
-    fc.asyncProperty(
+test('commit and fateOf refuse their arguments, or agree', async () =>
+  await fc.assert(
+    fc.property(
       fc.oneof(
         ANY_VALUE,
         ANY_VALUE.map((value) => Promise.resolve(value)),
@@ -178,9 +178,9 @@ test('commit and fateOf refuse their arguments, or agree', () =>
   ));
 
 describe('SharedLog', () => {
-  test('refuses all entries of a call, or returns what JSON makes of all of them', () =>
-    fc.assert(
-      fc.asyncProperty(fc.array(ANY_VALUE, { minLength: 1, maxLength: 2 }), async (entries) => {
+  test('refuses all entries of a call, or returns what JSON makes of all of them', async () =>
+    await fc.assert(
+      fc.property(fc.array(ANY_VALUE, { minLength: 1, maxLength: 2 }), async (entries) => {
         const name = nextName('logs');
         const positions = await unlessRefused(() => new recipes.SharedLog(registers, name).append(entries));
         expect(await entriesOf(new recipes.SharedLog(registers, name))).toEqual(

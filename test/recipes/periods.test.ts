@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { timeIn as timeForMarks } from '../../src/protocol/marks.ts';
 import { escapesStrictMarks, periodsAt, timeIn, tokenOf } from '../../src/recipes/idempotent/periods.ts';
@@ -13,7 +13,7 @@ const uuids = ['a-f\\d', 'A-F\\d', 'a-fA-F\\d', '\\d'].map(
 const ulids = ['A-HJKMNP-TV-Z\\d', 'a-hjkmnp-tv-z\\d', 'A-Ha-h\\d', '\\d'].map((digit) => `0[0-4][${digit}]{24}`);
 const keys = fc.oneof(...[...uuids, ...ulids].map((form) => fc.stringMatching(new RegExp(`^${form}$`))));
 
-test('a mark reads the time that the recipe reads in a key, unless the recipe knows that a strict one does not', () => {
+test('a mark reads the time that the recipe reads in a key, unless the recipe knows that a strict one does not', async () => {
   const seen = { read: 0, escaped: 0 };
   const property = fc.property(keys, keeps, (key, keepMs) => {
     const timeMs = timeIn(key, keepMs);
@@ -22,15 +22,15 @@ test('a mark reads the time that the recipe reads in a key, unless the recipe kn
     seen[escapes ? 'escaped' : 'read'] += 1;
     expect([timeForMarks(key, false), timeForMarks(key, true)]).toEqual([timeMs, escapes ? undefined : timeMs]);
   });
-  fc.assert(property, { seed: 1, numRuns: 3_000 });
+  await fc.assert(property, { seed: 1, numRuns: 3_000 });
   expect(Math.min(seen.read, seen.escaped)).toBeGreaterThan(300);
 });
 
-test('a strict mark reads the tokens that the recipe makes', () => {
+test('a strict mark reads the tokens that the recipe makes', async () => {
   const times = fc.integer({ min: Date.UTC(2024, 0), max: Date.UTC(2200, 0) });
   const property = fc.property(times, keeps, (nowMs, keepMs) => {
     expect(timeForMarks(tokenOf(nowMs), true)).toBe(nowMs);
     for (const token of periodsAt(nowMs, keepMs)) expect(timeForMarks(token, true)).toBeGreaterThan(nowMs);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });

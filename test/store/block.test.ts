@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { NO_BALLOT } from '../../src/protocol/ballot.ts';
 import { type Change, UNTOUCHED } from '../../src/protocol/register.ts';
@@ -26,8 +26,8 @@ function stateIn(block: Block, index: number) {
   return { promised, decided, accepted: { ballot: held.ballot, proposal: block.proposal(index) } };
 }
 
-test('a block says of every register what was written of it, and of the commit what goes with it', () => {
-  fc.assert(
+test('a block says of every register what was written of it, and of the commit what goes with it', async () => {
+  await fc.assert(
     fc.property(changeLists, commits, fc.nat(2 ** 40), peers, (changes, commit, registers, noted) => {
       const block = blockWith(changes, commit, registers, noted);
       const newRegisters = changes.filter(({ before }) => before.promised === NO_BALLOT).length;
@@ -47,8 +47,8 @@ test('a block says of every register what was written of it, and of the commit w
   );
 });
 
-test('blocks that are used in turn each give their own registers, and none of the other', () => {
-  fc.assert(
+test('blocks that are used in turn each give their own registers, and none of the other', async () => {
+  await fc.assert(
     fc.property(changeLists, changeLists, (first, second) => {
       const both = [first, second].map((changes) => ({ changes, block: blockWith(changes) }));
       for (let index = 0; index <= 20; index += 1) {
@@ -82,9 +82,9 @@ test('a name is found where it is, and told from one that only begins as it does
   expect(['a', 'ab', 'abc', 'c', ''].map((name) => block.find(name))).toEqual([undefined, 2, undefined, 1, undefined]);
 });
 
-test('the first use of a block finds the latest state, whichever other texts and values contain the name', () => {
+test('the first use of a block finds the latest state, whichever other texts and values contain the name', async () => {
   const word = fc.constantFrom('n', 'n1', '1', 'n1n', 'a.n1');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(word, word, word), { maxLength: 8 }), word, (registers, wanted) => {
       const changes = registers.map(([name, value, opId]) => change(name, accepted(value, opId)));
       const block = blockWith(changes);

@@ -205,7 +205,7 @@ test('a reader of the journal misses no register, wherever it is when others are
   /** Reads one register at a time, and returns each with the position after it. */
   const readFrom = async (start: JournalPosition) => {
     const found: { name: string; next: JournalPosition }[] = [];
-    for (let after = start; after.commit < store.commits; ) {
+    for (let after = start; after.commit < store.commits;) {
       const { registers, next } = await pages.read({ type: 'pull', after, withProposals: true, bytes: 1 });
       found.push(...registers.map(({ name }) => ({ name, next })));
       after = next;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type BlocksInMemory, Keydir, SEGMENTS } from '../../src/store/index/keydir.ts';
 import { NameHash } from '../../src/store/index/name-hash.ts';
@@ -10,8 +10,8 @@ describe('a segment', () => {
   const prints = fc.integer({ min: 0, max: 2 ** 24 - 1 });
   const commits = fc.integer({ min: 1, max: 2 ** 39 - 1 });
 
-  test('has every entry that was added, whatever its print and its commit, and a copy of it too', () => {
-    fc.assert(
+  test('has every entry that was added, whatever its print and its commit, and a copy of it too', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.oneof(prints, fc.constantFrom(0, 2 ** 24 - 1)), commits)), (added) => {
         const segment = new Segment();
         for (const [print, commit] of added) segment.add(print, commit);

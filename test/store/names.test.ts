@@ -2,7 +2,7 @@ import { mkdtempSync } from 'node:fs';
 import { copyFile, cp, mkdir, open, rm, stat, truncate } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { matcherOf } from '../../src/common/contract/patterns.ts';
 import type { Store } from '../../src/common/ports.ts';
@@ -41,7 +41,7 @@ function save(store: Store, names: readonly string[]): Promise<unknown> {
 /** Lists a store. The names are joined, because a failed comparison of long arrays takes minutes. */
 async function list(store: Store, pattern = '>'): Promise<string> {
   const found: string[] = [];
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const { names, next, problem } = await store.namesAfter({ pattern, after, count: 10_000 });
     if (problem !== undefined) throw new Error(problem);
     found.push(...names.map(({ name }) => name));
@@ -65,7 +65,7 @@ test('a merge of runs has exactly the matching names after a position, in order,
       return { entries: rest.slice(0, chunks), last: rest.length > chunks ? nameOf(rest[chunks - 1] ?? '') : END };
     },
   });
-  const property = fc.asyncProperty(runs, pattern, fc.oneof(name, fc.constant('')), async (saved, wanted, after) => {
+  const property = fc.property(runs, pattern, fc.oneof(name, fc.constant('')), async (saved, wanted, after) => {
     const all = saved.map((run) => inSlices(new MemoryRun(run.map((entry) => entryOf(...entry)))));
     const steps = [];
     for await (const step of merge(all, wanted, after)) steps.push(step);

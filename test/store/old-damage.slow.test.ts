@@ -47,7 +47,7 @@ async function expectWorking(store: SqliteStore): Promise<void> {
 }
 
 async function readJournal(store: SqliteStore): Promise<void> {
-  for (let commit = 0; commit < store.commits; ) commit = (await store.savedAfter(commit)).upTo;
+  for (let commit = 0; commit < store.commits;) commit = (await store.savedAfter(commit)).upTo;
 }
 
 test.each(KINDS)(

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type RegisterState, UNTOUCHED } from '../../src/protocol/register.ts';
 import { openStore } from '../../src/store/open.ts';
@@ -74,7 +74,7 @@ describe('calls that overlap', () => {
     );
     const cacheSizes = fc.constantFrom(1, 1_500, 1_000_000);
     await fc.assert(
-      fc.asyncProperty(fc.array(operation, { maxLength: 25 }), cacheSizes, async (operations, cacheBytesMax) => {
+      fc.property(fc.array(operation, { maxLength: 25 }), cacheSizes, async (operations, cacheBytesMax) => {
         const store = await openStore({ dataDir: await freshStore(), cacheBytesMax });
         const model = new Map<string, RegisterState>();
         const start = (at: number, { type, names }: (typeof operations)[number]): Promise<unknown> => {

@@ -53,7 +53,7 @@ export function pagesWithRemains(dataDir: string): string[] {
 /** Lists all names of a store. */
 export async function listOf(store: Store): Promise<string[]> {
   const found: string[] = [];
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const { names, next, problem } = await store.namesAfter({ pattern: '>', after, count: 10_000 });
     if (problem !== undefined) throw new Error(problem);
     found.push(...names.map(({ name }) => name));

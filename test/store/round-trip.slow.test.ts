@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Store } from '../../src/common/ports.ts';
 import { type RegisterState, registerOfEpoch, UNTOUCHED } from '../../src/protocol/register.ts';
@@ -15,7 +15,7 @@ describe('what is saved', () => {
       maxLength: 12,
     });
     await fc.assert(
-      fc.asyncProperty(batches, async (entries) => {
+      fc.property(batches, async (entries) => {
         const dataDir = await freshStore();
         const wanted = entries.map(([name]) => name);
         const changes = entries.map(([name, state]) => change(name, state));
@@ -34,7 +34,7 @@ describe('what is saved', () => {
 
   test('replaces what was saved of the same register before', async () => {
     await fc.assert(
-      fc.asyncProperty(states, states, fc.constantFrom(NO_CACHE, 1_000_000), async (first, second, cacheBytesMax) => {
+      fc.property(states, states, fc.constantFrom(NO_CACHE, 1_000_000), async (first, second, cacheBytesMax) => {
         const dataDir = await freshStore();
         const use = async (use: Parameters<typeof withStore>[1]) => withStore(dataDir, use, cacheBytesMax);
         await use(async (store) => {

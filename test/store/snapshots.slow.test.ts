@@ -1,5 +1,5 @@
 import { cp, readFile, writeFile } from 'node:fs/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import type { OpenProgress } from '../../src/common/contract/status.ts';
 import type { Change, RegisterState } from '../../src/protocol/register.ts';
@@ -92,7 +92,7 @@ test('an index of which parts are older, damaged or missing gives the same regis
     maxLength: 4,
   });
   await fc.assert(
-    fc.asyncProperty(lives, async (history) => {
+    fc.property(lives, async (history) => {
       const dataDir = await freshStore();
       const model = new Map<string, RegisterState>();
       for (const [life, { saves: ofLife, damage, isMuch, goesBack }] of history.entries()) {

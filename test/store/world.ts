@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { onTestFinished } from 'vitest';
 import { type Accepted, type Change, type RegisterState, UNTOUCHED } from '../../src/protocol/register.ts';
 import { checkStore } from '../../src/store/check.ts';

@@ -20,7 +20,7 @@ export function compiled(file: string, folder = CACHE): string {
     entryPoints: [file],
     bundle: true,
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     format: 'esm',
     packages: 'external',
     // Programs print the names of errors.

@@ -30,13 +30,6 @@ export function need(...needed: readonly Program[]): void {
   skipWithout(absent.join(' and '), `apt-get install ${absent.map((program) => PACKAGES[program]).join(' ')}`);
 }
 
-/** Returns the path of Node 24, which the variable `NODE_24` names. Without it, acts like `need`. */
-export function needNode24(): string {
-  const path = process.env.NODE_24 ?? '';
-  if (path === '') skipWithout('Node 24', 'export NODE_24=<the path of Node 24>');
-  return path;
-}
-
 /** Acts like `need` for anything else that is absent. `missing` is the command that provides it. */
 export function skipWithout(what: string, missing: string): void {
   if (process.env.CI) throw new Error(`This test needs ${what}: ${missing}`);

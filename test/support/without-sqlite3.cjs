@@ -1,5 +1,4 @@
 // Preloaded with --require, this makes a process and its children behave as if the package sqlite3 were not installed.
-// It needs Node 22.16 or later.
 require('node:module').registerHooks({
   resolve(name, context, next) {
     if (name !== 'sqlite3') return next(name, context);

@@ -46,13 +46,13 @@ test('an observer that is down keeps erasure from being known, until it has eras
   await registers.retire('users.17');
   await stop('n1');
   cluster.start('n1');
-  await expect.poll(retired).toMatch(/erased: (yes|not known, o1)/);
+  await expect.poll(() => retired()).toMatch(/erased: (yes|not known, o1)/);
   expect(filesWith(cluster.dataDir('o1'), ADDRESS)).not.toEqual([]);
   expect(await retired()).toMatch(O1_IS_DOWN);
   expect(await stele('members', 'verify')).toMatchObject({ code: 3, stdout: expect.stringContaining('o1 was not') });
 
   cluster.start('o1', undefined, ['--observer']);
-  await expect.poll(retired).toMatch(YES);
+  await expect.poll(() => retired()).toMatch(YES);
   expect(filesWith(cluster.dataDir('o1'), ADDRESS)).toEqual([]);
   await stop('o1');
   await registers.retire('copied');
@@ -100,12 +100,12 @@ test.runIf(IS_LONG && reportsOverwrites())(
     await registers.retire('users.16');
     await expect.poll(() => retired('users.16')).toMatch(YES);
     const confirmed = async () => JSON.parse(await readFile(join(cluster.dataDir('n3'), 'stele-roster.json'), 'utf8'));
-    await expect.poll(confirmed).toMatchObject({ roster: { voters: Array(3).fill({ confirmedEntries: 1 }) } });
+    await expect.poll(() => confirmed()).toMatchObject({ roster: { voters: Array(3).fill({ confirmedEntries: 1 }) } });
 
     await stop('n3');
     await registers.retire('users.17');
     expect(await stele('members', 'remove', 'n3')).toMatchObject({ code: 0 });
-    await expect.poll(retired).toMatch(/erased: (yes|not known)/);
+    await expect.poll(() => retired()).toMatch(/erased: (yes|not known)/);
     expect(await retired()).toMatch(/The store of n3 left .*stream create.*erased: not known/s);
     expect(await retired('users.16')).toMatch(YES);
 
@@ -125,14 +125,14 @@ test.runIf(IS_LONG && reportsOverwrites())('a restored cluster knows nothing of 
   await createDecisionsStream(cluster.connection);
   await expect.poll(() => isInStream(cluster.connection, 'users.17')).toBe(true);
   await registers.retire('users.17');
-  await expect.poll(retired).toMatch(YES);
+  await expect.poll(() => retired()).toMatch(YES);
   await stop('n1');
   const backup = cluster.dataDir('stream.backup');
   expect(await stele('stream', 'backup', backup)).toMatchObject({ code: 0 });
   const rewrite = ['members', 'rewrite', '--from', cluster.dataDir('n1'), '--to', cluster.dataDir('m1')];
   expect(await run([...rewrite, '--backups', backup])).toMatchObject({ code: 0 });
   cluster.start('m1');
-  await expect.poll(retired).toMatch(/before the restore.*erased: not known/s);
+  await expect.poll(() => retired()).toMatch(/before the restore.*erased: not known/s);
 });
 
 longTest(
@@ -142,11 +142,11 @@ longTest(
     await copy('o1');
     await cluster.kill('o1');
     await registers.retire('users.17');
-    await expect.poll(retired).toMatch(O1_IS_DOWN);
+    await expect.poll(() => retired()).toMatch(O1_IS_DOWN);
     await stop('n3');
     expect(await stele('members', 'remove', 'o1')).toMatchObject({ code: 0 });
     cluster.start('n3');
-    await expect.poll(retired).toMatch(YES);
+    await expect.poll(() => retired()).toMatch(YES);
 
     cluster.start('o1', undefined, ['--observer']);
     await expect.poll(async () => (await cluster.ready(['o1']))[0]?.retirement).toBeDefined();
@@ -164,7 +164,7 @@ longTest('an earlier store of an observer counts beside its new one, and so does
   await copy('n2', 'learner', []);
   await stop('n2');
   await registers.retire('users.17');
-  await expect.poll(retired).toMatch(/erased: not known, n2 is down, o1 is down/);
+  await expect.poll(() => retired()).toMatch(/erased: not known, n2 is down, o1 is down/);
   const [, store = ''] = /stele members remove (\w{32})/.exec(await retired()) ?? [];
   for (const id of [store, 'o1']) expect(await stele('members', 'remove', id)).toMatchObject({ code: 0 });
   expect(await retired()).toMatch(/n2 +member +erased.*o1 +observer +erased.*erased: yes/s);
@@ -178,7 +178,7 @@ longTest('an observer of 0.10.0 counts too, and the only member passes it on to 
   expect(await stele('members', 'add', 'n2')).toMatchObject({ code: 0 });
   expect(await stele('members', 'remove', 'n1')).toMatchObject({ code: 0 });
   await registers.retire('users.17');
-  await expect.poll(retired).toMatch(/erased: not known, o1 is down$/m);
+  await expect.poll(() => retired()).toMatch(/erased: not known, o1 is down$/m);
 });
 
 longTest('a roster that cannot be read or saved stops no member, and leaves erasure in doubt', async () => {
@@ -189,7 +189,7 @@ longTest('a roster that cannot be read or saved stops no member, and leaves eras
   await mkdir(`${file}.draft`);
   const member = cluster.start('n1');
   await registers.retire('users.17');
-  await expect.poll(retired).toMatch(/erased: not known, unlisted is down/);
+  await expect.poll(() => retired()).toMatch(/erased: not known, unlisted is down/);
   await expect.poll(member.log).toMatch(/cannot be read.*cannot save its roster/s);
   expect(await stele('members', 'remove', 'unlisted')).toMatchObject({
     code: 3,

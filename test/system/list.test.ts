@@ -30,7 +30,7 @@ const stele = (...args: readonly string[]) => run(args, { env: { STELE_NATS: clu
 test('a list has every register once and in order, whichever members NATS asks for its pages', async () => {
   expect(await names()).toEqual(expected);
   const found: string[] = [];
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const request: string = JSON.stringify({ list: 'orders.>', after, limit: 300 });
     const reply = await cluster.connection.request('register.read', request, { timeout: 20_000 });
     const page: { registers: { register: string }[]; after?: string } = reply.json();

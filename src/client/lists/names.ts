@@ -28,7 +28,7 @@ async function* namesIn(pages: Pages, { after, limit }: ListOptions): AsyncGener
     page.catch(() => undefined);
     return page;
   };
-  for (let coming: Promise<Page> | undefined = request(after && cursorOf(after)); coming !== undefined; ) {
+  for (let coming: Promise<Page> | undefined = request(after && cursorOf(after)); coming !== undefined;) {
     const page: Page = await coming;
     const names = page.names.slice(0, left);
     if (left !== undefined) left -= names.length;

@@ -69,7 +69,7 @@ export class ReadAhead<Item, Outcome> {
 
   /** Removes the oldest operation, which had this outcome. */
   shift(outcome: Outcome | FailedOutcome): void {
-    this.#begun.shift();
+    void this.#begun.shift();
     this.#finishedBytes -= valueBytesOf(outcome);
     this.#wakeSource();
   }

@@ -5,7 +5,6 @@
  * visible by itself.
  */
 const INVISIBLE = /[\p{C}\p{M}\p{Z}]/u;
-const SURROGATE = /\p{Cs}/u;
 
 /**
  * Describes the first character of a text that is not allowed, such as `":" (character 5)`.
@@ -24,22 +23,13 @@ export function firstNotAllowed(text: string, allowed: RegExp): string | undefin
 /** Encodes a text in `A-Z a-z 0-9 _ -` in the two usual ways, as examples. Returns undefined if neither fits. */
 export function encodingsOf(text: string, lengthMax: number): string | undefined {
   // A lone surrogate has no bytes in UTF-8, so it would be encoded as another text.
-  if (text === '' || text.length > lengthMax || SURROGATE.test(text)) return undefined;
+  if (text === '' || text.length > lengthMax || !text.isWellFormed()) return undefined;
   const bytes = new TextEncoder().encode(text);
-  const fitting = Object.entries({ base64url: base64url(bytes), hex: hex(bytes) })
+  const base64url = bytes.toBase64({ alphabet: 'base64url', omitPadding: true });
+  const fitting = Object.entries({ base64url, hex: bytes.toHex() })
     .filter(([, encoded]) => encoded.length <= lengthMax)
     .map(([way, encoded]) => `${way} (${encoded})`);
   return fitting.length === 0 ? undefined : fitting.join(' or ');
-}
-
-/** Encodes bytes without Buffer, which browsers lack: this is part of the client library. */
-function base64url(bytes: Uint8Array): string {
-  const base64 = btoa(String.fromCharCode(...bytes));
-  return base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
-}
-
-function hex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
 /**

@@ -86,7 +86,7 @@ export interface MemberApi {
    * @param goOn must refuse it with 429 if told so, and otherwise call `write` at once or not at all. Never throws.
    * @returns false if the write need not wait. Then `goOn` is not called.
    */
-  hold?(name: string, bytes: number, goOn: (isRefused: boolean) => void): boolean;
+  enqueue?(name: string, bytes: number, goOn: (isRefused: boolean) => void): boolean;
 }
 
 export function refused(code: number, error: string): Refused {

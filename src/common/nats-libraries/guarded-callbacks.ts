@@ -41,10 +41,7 @@ export function listenToEnd<Failure, Message>(
   subject: string,
   hear: (message: Message) => void,
 ): { readonly ended: Promise<unknown>; readonly stop: () => void } {
-  let fail: OnFailure = () => undefined;
-  const failed = new Promise((_, reject) => {
-    fail = reject;
-  });
+  const { promise: failed, reject: fail } = Promise.withResolvers();
   const callback: Callback<Failure, Message> = (error, message) => (error === null ? hear(message) : fail(error));
   const subscription = listen(connection, subject, { callback }, fail);
   const stop = () => subscription.unsubscribe();

@@ -107,7 +107,7 @@ export class JournalFollower {
    */
   async *pages(): AsyncGenerator<Pulled> {
     // Stop at the end that the first page reports, because the journal keeps growing under load.
-    for (let last = Number.POSITIVE_INFINITY; this.commit < last; ) {
+    for (let last = Number.POSITIVE_INFINITY; this.commit < last;) {
       const page = await this.#beginPage();
       last = Math.min(last, page.sender.commits);
       while (this.#unread.length > 0) {

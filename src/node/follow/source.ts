@@ -85,7 +85,7 @@ export async function* answersAt(
   withProposals = true,
 ): AsyncGenerator<readonly PulledRegister[]> {
   const left = [...names];
-  for (let count = NAMES_MAX; left.length > 0; ) {
+  for (let count = NAMES_MAX; left.length > 0;) {
     const some = await wanted(left.splice(0, count));
     if (some.length === 0) continue;
     const page = await source({ type: 'pull', after: JOURNAL_START, withProposals, names: some });

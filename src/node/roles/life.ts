@@ -31,11 +31,7 @@ export class Life {
       emit(event);
     };
     this.#input = { emit: hear, drainTimeoutMs };
-    let complete: () => void = () => undefined;
-    this.ended = new Promise((resolve) => {
-      complete = resolve;
-    });
-    this.#complete = complete;
+    ({ promise: this.ended, resolve: this.#complete } = Promise.withResolvers<void>());
   }
 
   /** Adds the machines of the parts, which need this object to be built. Called once, before `start`. */

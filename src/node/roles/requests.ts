@@ -91,8 +91,8 @@ export class Requests {
     this.#write({ name, proposal, done, isPatient, lookUps: LOOK_UPS_MAX }, this.#turn);
   }
 
-  /** See `MemberApi.hold`. */
-  hold(name: string, bytes: number, goOn: (isRefused: boolean) => void): boolean {
+  /** See `MemberApi.enqueue`. */
+  enqueue(name: string, bytes: number, goOn: (isRefused: boolean) => void): boolean {
     const admission = this.#admission;
     const { writes } = admission;
     if (writes.hasRoom || this.#addsNoWork(name)) return false;

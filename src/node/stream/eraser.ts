@@ -72,7 +72,7 @@ export class StreamEraser {
 
   /** Erases until its lifetime ends. */
   async run(): Promise<void> {
-    for (let failures = 0; !this.#lifetime.hasEnded; ) {
+    for (let failures = 0; !this.#lifetime.hasEnded;) {
       try {
         const isBusy = await this.#step();
         this.#problem = undefined;

@@ -191,7 +191,7 @@ export class StreamIndex {
   /** Reads the token of a name below each of its scopes, up to the first one that a mark has passed. */
   #tokensOf(name: string): readonly Token[] {
     const tokens: Token[] = [];
-    for (let end = name.indexOf('.'); end !== -1 && !tokens.at(-1)?.isPassed; ) {
+    for (let end = name.indexOf('.'); end !== -1 && !tokens.at(-1)?.isPassed;) {
       const scope = name.slice(0, end);
       const start = end + 1;
       end = name.indexOf('.', start);

@@ -53,7 +53,7 @@ export class Chain {
    * no bytes only if somebody has put a mark past it, which `trim` never does.
    */
   async latest(options?: CallOptions): Promise<Version> {
-    for (let found = this.#known; ; ) {
+    for (let found = this.#known; ;) {
       const next = await this.#probe(found.number + 1, options);
       if (next === undefined) return this.#learn(found);
       const searched = await searchFrom(next, (number) => this.#probe(number, options));

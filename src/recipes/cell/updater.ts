@@ -59,7 +59,7 @@ export class Updater {
 
   async #run(): Promise<void> {
     this.#isRunning = true;
-    for (let losses = 0; this.#waiting.length > 0; ) {
+    for (let losses = 0; this.#waiting.length > 0;) {
       // This wait also lets the calls that are made at the same time join the first round.
       await this.#turns.giveWay();
       const calls = this.#waiting.splice(0, this.#suspects > 0 ? 1 : CALLS_PER_ROUND_MAX);

@@ -69,7 +69,7 @@ async function eachFingerprint(parts: Iterable<Uint8Array>): Promise<string[]> {
 /** Yields the parts around each delimiter that begins a line. */
 function* split(bytes: Uint8Array, delimiter: Uint8Array): Generator<Uint8Array> {
   let start = 0;
-  for (let line = 0, parts = 0; parts < PARTS_MAX; ) {
+  for (let line = 0, parts = 0; parts < PARTS_MAX;) {
     if (delimiter.every((byte, index) => bytes[line + index] === byte)) {
       yield bytes.subarray(start, line);
       start = line + delimiter.length;

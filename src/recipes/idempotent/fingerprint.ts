@@ -10,8 +10,7 @@ const UTF8 = new TextEncoder();
 async function hashOf(data: Uint8Array | string): Promise<string> {
   if (nodeCrypto && data.length < SMALL_BYTES) return nodeCrypto.hash('sha256', data);
   const bytes = typeof data === 'string' ? UTF8.encode(data) : new Uint8Array(data);
-  const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', bytes));
-  return Array.from(hash, (byte) => byte.toString(16).padStart(2, '0')).join('');
+  return new Uint8Array(await crypto.subtle.digest('SHA-256', bytes)).toHex();
 }
 
 /** The fingerprints of a request. Two requests are the same if they agree in any. */

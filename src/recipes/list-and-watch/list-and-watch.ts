@@ -17,8 +17,7 @@ export interface ListAndWatchOptions {
 
 /** A register, or the notice that all those from before the loop have been yielded. */
 export type ListAndWatchItem<Value = unknown> =
-  | (Decided<Value> & { readonly type: 'decided' })
-  | { readonly type: 'caught-up' };
+  (Decided<Value> & { readonly type: 'decided' }) | { readonly type: 'caught-up' };
 
 const RELIST_MS = 30_000;
 

@@ -40,7 +40,7 @@ export class Wait {
    * @throws LockHeldError once `waitMs` is over.
    */
   async untilFirst(waiter: { ahead: number }): Promise<boolean> {
-    for (let run = 0; waiter.ahead > this.#queue.ended; ) {
+    for (let run = 0; waiter.ahead > this.#queue.ended;) {
       // A leap leaves a run of numbers that nobody has taken. The longer it gets, the more are visited at once.
       const lowest = Math.max(this.#queue.ended + 1, waiter.ahead - Math.min(run, VISITS_AT_ONCE_MAX));
       for (let ticket = waiter.ahead - 1; ticket >= lowest; ticket -= 1) void this.#visit(ticket);

@@ -31,10 +31,7 @@ export async function withLock<Result>(
   const settings = parseSettings(registers, options);
   assertFunction('The work', work);
   settings.signal?.throwIfAborted();
-  let onOver: () => void = () => undefined;
-  const over = new Promise<void>((resolve) => {
-    onOver = resolve;
-  });
+  const { promise: over, resolve: onOver } = Promise.withResolvers<void>();
   delayDisposal(registers, over);
   try {
     const line = Lines.of(registers).lineOf(settings, await fingerprintOfTexts([settings.scope, settings.key]));

@@ -16,8 +16,7 @@ export interface UniqueKeysOptions {
 
 /** The outcome of `UniqueKeys.set`: the owner has all its keys, or another owner has one of them. */
 export type KeysOutcome =
-  | { readonly isOurs: true }
-  | { readonly isOurs: false; readonly key: string; readonly owner: string };
+  { readonly isOurs: true } | { readonly isOurs: false; readonly key: string; readonly owner: string };
 
 /** Each new key takes a round trip. */
 const KEYS_MAX = 100;

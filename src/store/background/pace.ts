@@ -50,7 +50,7 @@ export class Pace {
     this.#jobsAtWork += counted;
     try {
       // The first step gives way to load too.
-      for (let effort: Effort | undefined = { workMs: 0, cost: 0 }; effort !== undefined; ) {
+      for (let effort: Effort | undefined = { workMs: 0, cost: 0 }; effort !== undefined;) {
         await this.#pause(job, effort, meter);
         meter.restart();
         effort = await this.#step(work);
@@ -73,7 +73,7 @@ export class Pace {
   /** Takes a step, or several short ones. Returns undefined at the end of the work, and after `stop`. */
   async #step(work: Work): Promise<Effort | undefined> {
     const beganMs = this.#clock.now();
-    for (let cost = 0; !this.isStopped; ) {
+    for (let cost = 0; !this.isStopped;) {
       const step = await work.next();
       if (step.done) break;
       cost += step.value;

@@ -85,7 +85,7 @@ export class NextToExpire {
       this.#hasTransferredState ||= epochOfTransfer(name) !== undefined;
       return true;
     }
-    for (let dot = name.indexOf('.'); dot !== -1; ) {
+    for (let dot = name.indexOf('.'); dot !== -1;) {
       const next = name.indexOf('.', dot + 1);
       const parent = name.slice(0, dot);
       if (rules.hasMarks(parent)) this.#noteToken(name, parent, name.slice(dot + 1, next === -1 ? undefined : next));

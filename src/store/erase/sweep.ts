@@ -58,7 +58,7 @@ export class Sweep {
     const isFirst = ledger.progress.erasedEntries === 0;
     const mustRewrite = ({ bytes }: Block) => isFirst && endsInUnusedBytes(bytes.length, pageBytes);
     zones.beginAfter(pass.after);
-    for (let limit = 8, unsaved = 0, skipped = 0; zones.position < pass.upTo; ) {
+    for (let limit = 8, unsaved = 0, skipped = 0; zones.position < pass.upTo;) {
       if (zones.skip()) {
         if (++skipped % STEP_ZONES === 0) yield STEP_ZONES;
         continue;

@@ -48,7 +48,7 @@ export class Segment {
 
   /** Removes all entries with a print and a commit. */
   remove(print: number, commit: number): void {
-    for (let slot = this.find(print); slot !== -1; ) {
+    for (let slot = this.find(print); slot !== -1;) {
       const isIt = this.commitAt(slot) === commit;
       if (isIt) this.#free(slot);
       slot = this.find(print, isIt ? undefined : slot);

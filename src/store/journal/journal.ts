@@ -163,7 +163,7 @@ export class Journal {
 
   /** Like `after`, for outlines. It does not read the blocks whose outlines are in memory. */
   async *outlinesAfter(commit: number, to: number): AsyncGenerator<Outline> {
-    for (let last = commit; last < to; ) {
+    for (let last = commit; last < to;) {
       const known = this.#outlines.peek(last + 1);
       if (known !== undefined) {
         last = known.commit;

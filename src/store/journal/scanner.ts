@@ -78,7 +78,7 @@ export class Scanner implements Job {
       if (this.hasWork && after !== saved.after) await positions.write(after);
       saved = { after, atMs: clock.now() };
     };
-    for (let after = saved.after < last ? saved.after : 0, limit = 1; after < last && this.hasWork; ) {
+    for (let after = saved.after < last ? saved.after : 0, limit = 1; after < last && this.hasWork;) {
       // Large blocks may follow many small ones.
       const blocks = await journal.next(after, last, await journal.countWithin(after, limit, STEP_BYTES));
       after = (blocks.at(-1) as Block).commit;

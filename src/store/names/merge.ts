@@ -29,6 +29,7 @@ export async function* merge(runs: readonly Run[], pattern = '>', after = ''): A
   while (from < END) {
     await Promise.all(cursors.map((cursor) => cursor.moveTo(from)));
     // Beyond this name, some run may have entries that are not read yet.
+    // biome-ignore lint/complexity/useMathMinMax: these are strings.
     const last = cursors.map((cursor) => cursor.lastWithin(share)).reduce((a, b) => (a < b ? a : b), END);
     const found = ([] as string[]).concat(...cursors.map((cursor) => cursor.upTo(last)));
     const entries = sortedOnce(pattern === '>' ? found : found.filter((entry) => matches(nameOf(entry))));

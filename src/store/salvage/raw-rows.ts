@@ -113,7 +113,7 @@ function columnsIn(record: Buffer): unknown[] | undefined {
   const types = new Varints(record, 0);
   const headerBytes = types.next();
   const columns: unknown[] = [];
-  for (let at = headerBytes; types.at < headerBytes; ) {
+  for (let at = headerBytes; types.at < headerBytes;) {
     const type = types.next();
     const size = type >= 12 ? Math.floor((type - 12) / 2) : (INTEGER_BYTES[type] ?? 0);
     if (at + size > record.length) return undefined;

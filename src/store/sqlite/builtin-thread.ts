@@ -24,9 +24,7 @@ const { parentPort } = process.getBuiltinModule('node:worker_threads');
 const { DatabaseSync } = process.getBuiltinModule('node:sqlite');
 let database;
 let statements = [];
-// Node 22 binds an empty blob as NULL, unless it has memory behind it.
-const backed = (value) => (value?.byteLength === 0 ? new Uint8Array(new ArrayBuffer(1), 0, 0) : value);
-const bound = (values) => values.map((value) => (Number.isInteger(value) ? BigInt(value) : backed(value)));
+const bound = (values) => values.map((value) => (Number.isInteger(value) ? BigInt(value) : value));
 function rowsOf(statement, parameters) {
   statement.setReadBigInts(true);
   const rows = statement.all(...bound(parameters));
@@ -77,7 +75,7 @@ export class SqliteThread {
       // Like a connection of `sqlite3`, it keeps the process alive only while it works.
       if (this.#waiting.length === 0) this.#worker.unref();
     });
-    this.#worker.on('error', (error) => this.#onEnded(error.message));
+    this.#worker.on('error', (error: Error) => this.#onEnded(error.message));
     this.#worker.on('exit', (code) => this.#onEnded(`exit code ${code}`));
   }
 

@@ -62,10 +62,7 @@ export class MemoryConnection implements Connection {
       else if (this.#endings.has(unsubscribe)) callback?.(null, this.#received(message));
     };
     const remove = this.#broker.subscribe({ subject, queue, client: this, receive });
-    let onEnded: () => void;
-    const closed = new Promise<void>((resolve) => {
-      onEnded = resolve;
-    });
+    const { promise: closed, resolve: onEnded } = Promise.withResolvers<void>();
     const unsubscribe = () => {
       remove();
       this.#endings.delete(unsubscribe);

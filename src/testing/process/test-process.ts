@@ -11,8 +11,7 @@ export interface SpawnOptions {
 
 /** How the function of a `TestProcess` ended. */
 export type ProcessOutcome<Result> =
-  | { readonly outcome: 'returned'; readonly result: Result }
-  | { readonly outcome: 'killed' };
+  { readonly outcome: 'returned'; readonly result: Result } | { readonly outcome: 'killed' };
 
 /** An instance of a service inside a test. It lives until it is killed, or its test registers are disposed of. */
 export interface TestProcess<Result = unknown> {

@@ -133,7 +133,7 @@ export class ErasureWorld {
     const done = work.finally(() => {
       isDone = true;
     });
-    for (await this.clock.pass(0); !isDone; ) await this.clock.pass(1_000);
+    for (await this.clock.pass(0); !isDone;) await this.clock.pass(1_000);
     return await done;
   }
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PeerMessage } from '../../../src/common/ports.ts';
 import type { Ballot } from '../../../src/protocol/ballot.ts';
 import type { Credentials, Heartbeat } from '../../../src/protocol/membership.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isNameAt, isOpIdAt } from '../../../src/common/codec/reader.ts';
 import { problemWithName, problemWithOpId } from '../../../src/common/contract/names.ts';
@@ -11,8 +11,8 @@ const text = fc.oneof(fc.string({ unit: 'binary-ascii', maxLength: 12 }), nearNa
 test.each([
   { what: 'names', isAt: isNameAt, problemWith: problemWithName },
   { what: 'operation ids', isAt: isOpIdAt, problemWith: problemWithOpId },
-])('the rule for $what is the same over bytes as over strings', ({ isAt, problemWith }) => {
-  fc.assert(
+])('the rule for $what is the same over bytes as over strings', async ({ isAt, problemWith }) => {
+  await fc.assert(
     fc.property(text, (candidate) => {
       // In the middle of others, so that a look past either end shows.
       const bytes = Buffer.from(`_.${candidate}\x00a`, 'latin1');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ENTRIES_MAX } from '../../../src/common/codec/malformed.ts';
 import { BadInputError } from '../../../src/common/contract/errors.ts';
@@ -10,11 +10,11 @@ import { type Crafted, craft, decode, numberOf, payloadOf, problemsIn, record, S
 const RUNS = { numRuns: 500, seed: 1 };
 
 describe('garbage between members', () => {
-  test('of random bytes is refused as bad input', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => onlyBadInput(bytes)));
+  test('of random bytes is refused as bad input', async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => onlyBadInput(bytes)));
   });
 
-  test('of random bytes after a good beginning is refused as bad input, or is a well-formed message', () => {
+  test('of random bytes after a good beginning is refused as bad input, or is a well-formed message', async () => {
     const columns = fc.record({
       type: fc.integer({ min: 0, max: 12 }),
       numbers: fc.array(fc.nat(10), { maxLength: 20 }),
@@ -23,14 +23,14 @@ describe('garbage between members', () => {
       }),
       values: fc.string({ maxLength: 10 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(columns, (crafted) => onlyBadInput(craft(crafted))),
       { numRuns: 2_000 },
     );
   });
 
-  test('of a message with one bit flipped is refused as bad input, or is another well-formed message', () => {
-    fc.assert(
+  test('of a message with one bit flipped is refused as bad input, or is another well-formed message', async () => {
+    await fc.assert(
       fc.property(anyPeerMessage, fc.nat(), fc.nat(7), (message, at, bit) => {
         const changed = Buffer.from(payloadOf(message));
         const index = at % changed.length;
@@ -41,8 +41,8 @@ describe('garbage between members', () => {
     );
   });
 
-  test('of a message with one byte changed is refused as bad input, or is another well-formed message', () => {
-    fc.assert(
+  test('of a message with one byte changed is refused as bad input, or is another well-formed message', async () => {
+    await fc.assert(
       fc.property(anyPeerMessage, fc.nat(), fc.nat(255), (message, at, byte) => {
         const changed = Buffer.from(payloadOf(message));
         changed[at % changed.length] = byte;
@@ -52,8 +52,8 @@ describe('garbage between members', () => {
     );
   });
 
-  test('of a message that was cut off anywhere is refused as bad input', () => {
-    fc.assert(
+  test('of a message that was cut off anywhere is refused as bad input', async () => {
+    await fc.assert(
       fc.property(anyPeerMessage, fc.nat(), (message, at) => {
         const payload = payloadOf(message);
         expect(() => decode(payload.subarray(0, at % payload.length))).toThrow(BadInputError);
@@ -62,8 +62,8 @@ describe('garbage between members', () => {
     );
   });
 
-  test('of a message with bytes after its end is refused as bad input in version 5, and skipped in version 6', () => {
-    fc.assert(
+  test('of a message with bytes after its end is refused as bad input in version 5, and skipped in version 6', async () => {
+    await fc.assert(
       fc.property(anyPeerMessage, fc.uint8Array({ minLength: 1, maxLength: 9 }), (message, more) => {
         const longer = Buffer.concat([payloadOf(message), more]);
         // A page of a journal has a format of its own.
@@ -77,8 +77,8 @@ describe('garbage between members', () => {
     );
   });
 
-  test('of a message with a part left out or doubled is refused as bad input, or is another well-formed message', () => {
-    fc.assert(
+  test('of a message with a part left out or doubled is refused as bad input, or is another well-formed message', async () => {
+    await fc.assert(
       fc.property(
         anyPeerMessage,
         fc.nat(),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ENTRIES_MAX } from '../../../src/common/codec/malformed.ts';
 import { BadInputError } from '../../../src/common/contract/errors.ts';
@@ -29,9 +29,9 @@ function fastAcceptOf(writes: readonly Write[]): PeerMessage {
 }
 
 describe('a message between members', () => {
-  test('comes out as it went in, however it is cut', () => {
+  test('comes out as it went in, however it is cut', async () => {
     const codec = new PeerCodec();
-    fc.assert(
+    await fc.assert(
       fc.property(anyPeerMessage, fc.integer({ min: 1, max: 20_000 }), (message, bytesMax) => {
         const payloads = codec.encode(message, bytesMax);
         expect(joined(payloads.map((payload) => codec.decode(payload) as PeerMessage))).toEqual(message);
@@ -40,17 +40,17 @@ describe('a message between members', () => {
     );
   });
 
-  test('is the same bytes whatever was sent before', () => {
+  test('is the same bytes whatever was sent before', async () => {
     const codec = new PeerCodec();
-    fc.assert(
+    await fc.assert(
       fc.property(anyPeerMessage, (message) => {
         expect(codec.encode(message, BYTES_MAX)).toEqual([payloadOf(message)]);
       }),
     );
   });
 
-  test('is cut so that no payload passes the limit, unless one entry does', () => {
-    fc.assert(
+  test('is cut so that no payload passes the limit, unless one entry does', async () => {
+    await fc.assert(
       fc.property(anyPeerMessage, fc.integer({ min: 600, max: 20_000 }), (message, bytesMax) => {
         const payloads = new PeerCodec().encode(message, bytesMax);
         for (const payload of payloads) {
@@ -85,8 +85,8 @@ describe('a message between members', () => {
     expect(joined(payloads.map(decode))).toEqual(message);
   });
 
-  test('that speaks of a batch as a whole is never cut', () => {
-    fc.assert(
+  test('that speaks of a batch as a whole is never cut', async () => {
+    await fc.assert(
       fc.property(anyBatchMessage, (message) => {
         expect(new PeerCodec().encode(message, 1)).toEqual([payloadOf(message)]);
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { BadInputError } from '../../../src/common/contract/errors.ts';
 import {
@@ -35,8 +35,8 @@ const results: fc.Arbitrary<FrameResult[]> = fc.array(
 );
 
 describe('a frame', () => {
-  test('gives back what went in, of both kinds', () => {
-    fc.assert(
+  test('gives back what went in, of both kinds', async () => {
+    await fc.assert(
       fc.property(entries, results, (sent, told) => {
         expect(decodeEntries(encodeEntries(sent))).toEqual(sent);
         expect(decodeResults(encodeResults(told))).toEqual(told);
@@ -45,7 +45,7 @@ describe('a frame', () => {
     );
   });
 
-  test('that is cut off anywhere, goes on, or is anything else is refused, and nothing else happens', () => {
+  test('that is cut off anywhere, goes on, or is anything else is refused, and nothing else happens', async () => {
     const whole = encodeEntries([{ name: 'orders.17', opId: 'op-1', value: Uint8Array.of(1, 2) }]);
     for (let length = 0; length < whole.length; length += 1) {
       expect(() => decodeEntries(whole.subarray(0, length)), String(length)).toThrow(BadInputError);
@@ -60,7 +60,7 @@ describe('a frame', () => {
         }
       }
     };
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), (rest) => decodeAny(Uint8Array.of(1, 0, ...rest))));
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), (rest) => decodeAny(Uint8Array.of(1, 0, ...rest))));
   });
 
   test('keeps a byte order mark in a name, so that the name stays invalid', () => {

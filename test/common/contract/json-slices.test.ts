@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { memberSlices } from '../../../src/common/contract/json-slices.ts';
 
@@ -34,8 +34,8 @@ const text = fc.letrec<{ value: string; array: string; object: string }>((tie) =
 }));
 
 describe('the text of a member', () => {
-  test('is that of the value which JSON.parse finds there, in any object', () => {
-    fc.assert(
+  test('is that of the value which JSON.parse finds there, in any object', async () => {
+    await fc.assert(
       fc.property(text.object, space, (object, gap) => {
         const slices = memberSlices(gap + object + gap, 'value');
         expect(slices.map(parsed)).toEqual([valueIn(JSON.parse(object))]);
@@ -43,8 +43,8 @@ describe('the text of a member', () => {
     );
   });
 
-  test('is found for each element of any array', () => {
-    fc.assert(
+  test('is found for each element of any array', async () => {
+    await fc.assert(
       fc.property(text.array, space, (array, gap) => {
         const elements: unknown[] = JSON.parse(array);
         expect(memberSlices(gap + array + gap, 'value').map(parsed)).toEqual(elements.map(valueIn));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   problemWithBlanksAround,
@@ -40,8 +40,8 @@ describe('a name that people have is refused with its character, where it stands
     expect(problem).not.toMatch(/\p{Cc}|\p{Cf}|\p{M}|\u00a0/u);
   });
 
-  test('and every encoding that is offered is a name, which gives the first name back', () => {
-    fc.assert(
+  test('and every encoding that is offered is a name, which gives the first name back', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme', maxLength: 300 }), (name) => {
         const problem = problemWithName(name);
         for (const way of ['base64url', 'hex'] as const) {

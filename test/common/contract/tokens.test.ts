@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { BadInputError } from '../../../src/common/contract/errors.ts';
 import { problemWithName } from '../../../src/common/contract/names.ts';
@@ -18,17 +18,17 @@ const texts = fc.oneof(
   fc.constantFrom('2026-11', '2026-11-01', '2026-11-01T13', '_keys', '-', '\ufeffa'),
 );
 
-test('every text comes back from its token, which is one token of a name, and no number or time', () => {
+test('every text comes back from its token, which is one token of a name, and no number or time', async () => {
   const holds = (text: string) => {
     const token = encodeToken(text);
     expect(decodeToken(token)).toBe(text);
     expect(token).not.toContain('.');
     expect([problemWithName(token), numberIn(token), timeIn(token, false)]).toEqual([undefined, undefined, undefined]);
   };
-  fc.assert(fc.property(texts, holds), RUNS);
+  await fc.assert(fc.property(texts, holds), RUNS);
 });
 
-test('no text has a second token', () => {
+test('no text has a second token', async () => {
   const parts = [
     '=',
     '=41',
@@ -59,7 +59,7 @@ test('no text has a second token', () => {
     counts.read += 1;
     return encodeToken(text) === token;
   };
-  fc.assert(fc.property(fc.array(fc.constantFrom(...parts), { maxLength: 4 }), holds), RUNS);
+  await fc.assert(fc.property(fc.array(fc.constantFrom(...parts), { maxLength: 4 }), holds), RUNS);
   expect(Math.min(counts.read, counts.refused)).toBeGreaterThan(200);
 });
 

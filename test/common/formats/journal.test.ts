@@ -1,5 +1,5 @@
 import { crc32 as zlibCrc32 } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { BadInputError } from '../../../src/common/contract/errors.ts';
 import {
@@ -22,8 +22,8 @@ const PAGE: Pulled = {
   ],
 };
 
-test('the checksum of a page is that of zlib', () => {
-  fc.assert(
+test('the checksum of a page is that of zlib', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), (bytes) => {
       expect(crc32(bytes)).toBe(zlibCrc32(bytes));
     }),

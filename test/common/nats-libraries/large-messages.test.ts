@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { connect, type NatsConnection } from 'nats';
 import { beforeEach, expect, test } from 'vitest';
 import { reserveWholeMessages } from '../../../src/common/nats-libraries/large-messages.ts';
@@ -45,7 +45,7 @@ test('a large message takes little more room than its size, also after a reconne
   }
 });
 
-test('messages arrive unchanged wherever the chunks end, and later ones do not overwrite them', () => {
+test('messages arrive unchanged wherever the chunks end, and later ones do not overwrite them', async () => {
   const sizes = (min: number, max: number) => fc.array(fc.integer({ min, max }), { minLength: 1, maxLength: 6 });
   const property = fc.property(sizes(0, 300), sizes(1, 200), (lengths, cuts) => {
     const sent = lengths.map(bytesOf);
@@ -62,7 +62,7 @@ test('messages arrive unchanged wherever the chunks end, and later ones do not o
     }
     expect(received.map(hexOf)).toEqual(sent.map(hexOf));
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
 test('a connection with other internals is left alone', () => {

@@ -32,7 +32,7 @@ async function retireSome(store: Store): Promise<void> {
   await store.save([entryOf(1, whole('people.7'), below('log', 2)), ...empty]);
   await erased(store);
   await store.save([entryOf(65, below('log', 13))]);
-  for (const { erasedRegisters } = store.erasure; store.erasure.erasedRegisters === erasedRegisters; ) await nextTurn();
+  for (const { erasedRegisters } = store.erasure; store.erasure.erasedRegisters === erasedRegisters;) await nextTurn();
 }
 
 const directory = mkdtempSync(join(tmpdir(), 'stele-recorded-'));

@@ -15,7 +15,7 @@ export type Recorded = Record<string, Record<string, ShownState>>;
 /** Shows the state of every register in a store. */
 export async function showStates(store: Store): Promise<Record<string, ShownState>> {
   const names = new Set<string>();
-  for (let commit = 0; commit < store.commits; ) {
+  for (let commit = 0; commit < store.commits;) {
     const page = await store.savedAfter(commit);
     for (const name of page.names) names.add(name);
     commit = page.upTo;

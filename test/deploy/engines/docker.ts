@@ -23,21 +23,19 @@ export async function findDocker(): Promise<Docker | undefined> {
 
 /** Starts Debian's Docker in a sandbox. It can pull no image, so Debian 12 stands in for the base images. */
 export async function startDocker(work: string, supplies: Supplies, undo: Undo): Promise<Docker> {
-  const { docker, programs, debian, node24, installed } = supplies;
+  const { docker, programs, debian, installed } = supplies;
   const firstStage = join(work, 'first-stage');
   await local(`mkdir ${quoted(firstStage)}; cp -a ${quoted(installed)} ${quoted(firstStage)}/app`);
-  const readable = [programs, debian, node24, realpathSync(join(ROOT, 'node_modules'))];
+  const readable = [programs, debian, realpathSync(join(ROOT, 'node_modules'))];
   const sandbox = await startSandbox({ work, layers: [programs, docker, debian], readable }, undo);
   const shell = after(`cd ${quoted(work)}`, sandbox);
   await shell('dockerd --data-root "$PWD/docker" >dockerd.log 2>&1 &');
   await until(shell, 'docker info || { tail dockerd.log; false; }');
-  // A Node of conda-forge would look for the settings of OpenSSL where it was installed.
   await shell(`
-    mkdir -p usr/local/{bin,lib}
-    cp ${quoted(node24)}/bin/node ${quoted(programs)}/usr/local/bin/nats-server usr/local/bin
-    find ${quoted(node24)} -maxdepth 2 -path '*/lib/*.so*' -exec cp -a -t usr/local/lib {} +
+    mkdir -p usr/local/bin
+    cp ${quoted(programs)}/usr/local/bin/{node,nats-server} usr/local/bin
     tar -c --exclude ./usr/share --exclude ./var/lib/apt --exclude ./var/cache -C ${quoted(debian)} . -C "$PWD" usr/local/*/* |
-      docker import --change 'ENV OPENSSL_CONF=/dev/null' - node:24-bookworm-slim
-    printf '%s\\n' 'FROM node:24-bookworm-slim' 'ENTRYPOINT ["nats-server"]' | docker build --tag nats:2.15 -`);
+      docker import - node:26-bookworm-slim
+    printf '%s\\n' 'FROM node:26-bookworm-slim' 'ENTRYPOINT ["nats-server"]' | docker build --tag nats:2.15 -`);
   return { shell, firstStage };
 }

@@ -1,6 +1,5 @@
-import { realpathSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { ROOT } from '../../docs/page.ts';
 import { after, local, quoted } from './shell.ts';
 
@@ -14,8 +13,6 @@ export interface Supplies {
   readonly programs: string;
   /** The program that has the `wget` of Alpine. */
   readonly busybox: string;
-  /** The directory that has `bin/node` of Node 24. */
-  readonly node24: string;
   /** The file of `npm pack`, and a directory with its contents and dependencies. */
   readonly packed: string;
   readonly installed: string;
@@ -36,7 +33,6 @@ export async function gatherSupplies(work: string): Promise<Supplies> {
   const run = after(`cd ${quoted(ROOT)}; work=${quoted(work)}; cache=${quoted(CACHE)}`, local);
   const lastLineOf = async (commands: string) => (await run(commands)).trim().split('\n').at(-1) ?? '';
   await run(`bash test/deploy/engines/debian.sh ${quoted(cache)}`);
-  const node24 = await lastLineOf('scripts/with-newest.sh node -p process.execPath');
   await run(`
     install -D ${quoted(process.execPath)} "$work/programs/usr/local/bin/node"
     install "$(scripts/with-newest.sh sh -c 'command -v nats-server')" "$work/programs/usr/local/bin"
@@ -69,7 +65,6 @@ export async function gatherSupplies(work: string): Promise<Supplies> {
     docker: join(cache, 'docker'),
     programs: join(work, 'programs'),
     busybox: join(cache, 'busybox/bin/busybox'),
-    node24: dirname(dirname(realpathSync(node24))),
     packed,
     installed: join(work, 'installed'),
     offline: `npm_config_offline=true npm_config_registry=${registry} npm_config_cache=/opt/npm/cache npm_config_sqlite3_local_prebuilds=/opt/npm/sqlite3`,

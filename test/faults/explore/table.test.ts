@@ -1,13 +1,13 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { StateTable } from './table.ts';
 
 const WIDTH = 3;
 
 describe('the table of states', () => {
-  it('knows exactly what was added, each once, in order and with where it came from', () => {
+  it('knows exactly what was added, each once, in order and with where it came from', async () => {
     const part = fc.nat({ max: 9 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(part, part, part), { maxLength: 300 }), (states) => {
         const table = new StateTable(WIDTH);
         const seen: string[] = [];

@@ -21,14 +21,7 @@ export interface Violation {
 
 /** How a life ends: by the process alone, which takes nothing, or by the power. */
 export type Ending =
-  | 'kill'
-  | 'nothing'
-  | 'all but the first'
-  | 'everything'
-  | 'in order'
-  | 'at random'
-  | 'half a header'
-  | 'half a page';
+  'kill' | 'nothing' | 'all but the first' | 'everything' | 'in order' | 'at random' | 'half a header' | 'half a page';
 
 export const CUTS: readonly Ending[] = ['nothing', 'everything', 'in order', 'at random'];
 

@@ -25,7 +25,7 @@ const HEADER_BYTES = 29;
 /** Reads what the shim recorded of one directory, see `shim.c`. */
 export function parseRecord(record: Buffer, directory: string): Operation[] {
   const operations: Operation[] = [];
-  for (let at = 0; at < record.length; ) {
+  for (let at = 0; at < record.length;) {
     const kind = record.toString('latin1', at, at + 1);
     const inode = record.readBigUInt64LE(at + 1);
     const offset = Number(record.readBigUInt64LE(at + 9));

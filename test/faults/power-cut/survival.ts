@@ -68,7 +68,7 @@ export function atRandom(dice: Dice): Survival {
 function survivors(change: ByteChange, chance: number, dice: Dice): ByteChange[] {
   if (change.type === 'truncate') return dice.chance(chance) ? [change] : [];
   const kept: ByteChange[] = [];
-  for (let from = 0; from < change.bytes.length; ) {
+  for (let from = 0; from < change.bytes.length;) {
     const to = Math.min(change.bytes.length, from + SECTOR_BYTES - ((change.at + from) % SECTOR_BYTES));
     const sector: ByteChange = { ...change, at: change.at + from, bytes: change.bytes.subarray(from, to) };
     if (dice.chance(chance)) kept.push(sector);

@@ -47,7 +47,7 @@ async function fillDisk(world: World, dice: Dice): Promise<boolean> {
 
 /** Writes until there is no room for one more byte. */
 async function fill(file: string): Promise<void> {
-  for (let bytes = FILLER_BYTES; bytes >= 1; ) {
+  for (let bytes = FILLER_BYTES; bytes >= 1;) {
     try {
       await writeFile(file, Buffer.alloc(bytes), { flag: 'a' });
       // A member that stops frees its logs, which would take minutes to fill byte by byte.

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ReadResult, WriteResult } from '../../../src/common/contract/outcomes.ts';
 import { type EntryResult, formatEnvelope, leastReplyBytes } from '../../../src/node/nats/service/batch-reply.ts';
@@ -45,8 +45,8 @@ const entry: fc.Arbitrary<EntryResult> = fc
     sent: undefined,
   }));
 
-test('a reply that has the room that was counted for it says every outcome, whatever became of the entries', () => {
-  fc.assert(
+test('a reply that has the room that was counted for it says every outcome, whatever became of the entries', async () => {
+  await fc.assert(
     fc.property(fc.array(entry, { maxLength: 5 }), (entries) => {
       const bytesMax = leastReplyBytes(entries);
       const body = formatEnvelope(entries, true, bytesMax);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseJsonBytes } from '../../../src/common/contract/json-bytes.ts';
 
@@ -10,13 +10,13 @@ function parsed(text: string): unknown {
   }
 }
 
-test('bytes are JSON where JSON.parse takes their text, and only there', () => {
+test('bytes are JSON where JSON.parse takes their text, and only there', async () => {
   const text = fc.oneof(
     fc.json(),
     fc.string(),
     fc.string({ unit: fc.constantFrom(...' \t\n\r{}[]":,-+.0123eEtrufalsn') }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(text, (sample) => {
       expect(parseJsonBytes(Buffer.from(sample))).toEqual(parsed(sample));
     }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { connect, headers, Match, type Msg, type MsgHdrs } from 'nats';
 import { expect, onTestFinished, test } from 'vitest';
 import { headerBytesOf, readyHeaders } from '../../../src/common/contract/headers.ts';
@@ -50,7 +50,7 @@ const changes = fc.array(
   { maxLength: 6 },
 );
 
-test('ready headers can be read and changed as the library’s own, and are sent as they were left', () => {
+test('ready headers can be read and changed as the library’s own, and are sent as they were left', async () => {
   const seen = (of: MsgHdrs) => ({
     all: [...of],
     keys: of.keys(),
@@ -65,7 +65,7 @@ test('ready headers can be read and changed as the library’s own, and are sent
     ),
     bytes: Buffer.from((of as unknown as { encode(): Uint8Array }).encode()).toString(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(changes, (all) => {
       const [ready, own] = [readyHeaders(LINES), ownHeaders()];
       for (const { change, name, value, match } of all) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type ServiceWorld, startServiceWorld } from '../../support/service-world.ts';
 
@@ -94,7 +94,7 @@ test.each<[string, Buffer]>([
 
 test('any bytes come back as they were, in both forms', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.uint8Array({ maxLength: 40 }), async (array) => {
+    fc.property(fc.uint8Array({ maxLength: 40 }), async (array) => {
       const [name, bytes] = [newName(), Buffer.from(array)];
       await world.request('register.write', JSON.stringify({ register: name, base64: bytes.toString('base64') }));
       expect((await world.request(`register.read.${name}`)).payload).toEqual(bytes);

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { connect, headers, type Msg, type NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { PeerMessage } from '../../../src/common/ports.ts';
@@ -145,7 +145,7 @@ test('whatever arrives on any subject that members listen to, they go on, and an
   const subjects = new Set(connections.flatMap(subjectsOf));
   expect(subjects.size).toBeGreaterThan(20);
   for (const subject of subjects) {
-    for (const one of fc.sample(message(subject), { seed: SEED, numRuns: 150 })) {
+    for (const one of await fc.sample(message(subject), { seed: SEED, numRuns: 150 })) {
       const head = one.head === undefined ? {} : { headers: rawHeaders(one.head) };
       client.publish(one.subject, one.payload, { ...head, ...(one.reply === '' ? {} : { reply: one.reply }) });
     }

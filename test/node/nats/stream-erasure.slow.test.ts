@@ -44,7 +44,7 @@ async function startWorld(...denied: string[]) {
   const registers = createRegisters(client, { timeoutMs: 30_000 });
   const write = async (...all: string[]) => {
     for (const name of all) await registers.write(name, 1);
-    await expect.poll(names, PATIENT).toEqual(expect.arrayContaining(all));
+    await expect.poll(() => names(), PATIENT).toEqual(expect.arrayContaining(all));
   };
   const reportsFailures = !/^2\.(9|1[0-4])\./.test(client.info?.version ?? '');
   const overwritten = { isErased: reportsFailures, stream: { state: reportsFailures ? 'erased' : 'unknown' } };
@@ -60,10 +60,10 @@ test('retired decisions leave the stream, also late ones, and the others stay', 
   await write('log.1', 'log.2', 'log.9', 'log.3', 'users.1', 'users.1.a', 'users.2');
   await registers.retire('log', { before: 5 });
   await registers.retire('users.1');
-  await expect.poll(names, PATIENT).toEqual(['log.9', 'users.2']);
+  await expect.poll(() => names(), PATIENT).toEqual(['log.9', 'users.2']);
   await publishDecisions(client, ['log.4', 'users.1.late']);
   await registers.write('log.10', 1);
-  await expect.poll(names, PATIENT).toEqual(['log.10', 'log.9', 'users.2']);
+  await expect.poll(() => names(), PATIENT).toEqual(['log.10', 'log.9', 'users.2']);
 
   const verified = await stele('stream', 'verify', '--json');
   expect(JSON.parse(verified.stdout)).toMatchObject({ isWhole: true, messages: 3, holes: 7, retired: 0 });
@@ -79,7 +79,7 @@ test('retired decisions leave the stream, also late ones, and the others stay', 
 
   await askJetStream(client, `STREAM.DELETE.${STREAM}`);
   expect(await stele('stream', 'create')).toMatchObject({ code: 0 });
-  await expect.poll(retired, PATIENT).toMatchObject({ isErased: true, stream: { state: 'erased' } });
+  await expect.poll(() => retired(), PATIENT).toMatchObject({ isErased: true, stream: { state: 'erased' } });
 });
 
 test.each([
@@ -134,7 +134,7 @@ test.each([
   await registers.retire('log', { before: 20 });
   await registers.retire('users.17');
   const live = [...numbered('log', 40).slice(20), ...numbered('sales', 5)].sort();
-  await expect.poll(names, PATIENT).toEqual(live);
+  await expect.poll(() => names(), PATIENT).toEqual(live);
   expect(JSON.parse((await stele('stream', 'verify', '--json')).stdout)).toMatchObject({ isWhole: true, holes: 21 });
   const named = (name: string) => ({ where: 'copies', advice: expect.stringContaining(`The stream ${name} copies`) });
   const stream = { state: 'removed', remains: [named('all'), named('audit')] };
@@ -171,7 +171,7 @@ test('a member that may not delete says so, also in its metrics, and keeps the s
   await askJetStream(client, `STREAM.DELETE.${STREAM}`);
   await registers.write('live', 1);
   await createDecisionsStream(client);
-  await expect.poll(names, PATIENT).toEqual(['live']);
+  await expect.poll(() => names(), PATIENT).toEqual(['live']);
 });
 
 test.each([

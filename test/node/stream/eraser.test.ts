@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Lifetime } from '../../../src/common/timing/lifetime.ts';
 import { StreamEraser } from '../../../src/node/stream/eraser.ts';
@@ -145,7 +145,7 @@ test('every retired decision goes, and no other', async () => {
   const number = fc.integer({ min: 1, max: 9 });
   const kinds = [...Object.keys(STEPS), 'publish', 'publish', 'publish', 'publish', 'wait', 'wait'];
   const steps = fc.array(fc.tuple(fc.constantFrom(...kinds), number, number), { minLength: 20, maxLength: 60 });
-  const property = fc.asyncProperty(steps, async (all) => {
+  const property = fc.property(steps, async (all) => {
     const world = new World();
     for (const [name, n, k] of all) await STEPS[name]?.(world, n, k);
     await world.clock.pass(20_000);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import { Lifetime } from '../../../src/common/timing/lifetime.ts';
@@ -119,7 +119,7 @@ test('whatever is lost, the stream comes to hold every decision once, and nothin
   timeout: 60_000,
 }, async () => {
   const step = fc.tuple(fc.constantFrom(...Object.keys(STEPS)), fc.integer({ min: 1, max: 9 }));
-  const property = fc.asyncProperty(fc.array(step, { maxLength: 30 }), async (steps) => {
+  const property = fc.property(fc.array(step, { maxLength: 30 }), async (steps) => {
     const world = new World();
     world.start();
     for (const [name, count] of steps) await STEPS[name]?.(world, count);

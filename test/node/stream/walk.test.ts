@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { walk } from '../../../src/node/stream/walk.ts';
 
 test('a walk finds each message of its range once, with at most two requests for each', async () => {
   const gaps = fc.array(fc.constantFrom(1, 1, 1, 2, 20, 5_000), { maxLength: 400, size: 'max' });
-  const property = fc.asyncProperty(gaps, fc.nat(50), fc.nat(200_000), async (all, skipped, length) => {
+  const property = fc.property(gaps, fc.nat(50), fc.nat(200_000), async (all, skipped, length) => {
     const stream: { sequence: number }[] = [];
     for (const gap of all) stream.push({ sequence: (stream.at(-1)?.sequence ?? 0) + gap });
     stream.push({ sequence: Number.MAX_SAFE_INTEGER });

@@ -51,16 +51,13 @@ const SENSELESS: Rules = {
   "no client has seen the timeout's response to compare it": (one) => one.leavesFirst && leavesDoubt(one),
 };
 
-/** After Node 20, `pipeline` may refuse a response that has closed. */
-const IS_PIPELINE_STRICT = !process.version.startsWith('v20.');
-
 /** The limits of MIDDLEWARE.md. Such a scenario may fail only if it also fails on the last two releases. */
 const LIMITS: Rules = {
   'compression fails on an invalid response in its own way': (one) =>
     ['an invalid body', 'an invalid status text'].includes(one.ending) && uses(one, 'compression'),
   'a job without its async context finds the connection closed': (one) =>
     /pipeline in a queue|a job, until/.test(one.ending) &&
-    (one.story === 'leaves' || one.leavesFirst || (one.story === 'times out' && IS_PIPELINE_STRICT)),
+    (one.story === 'leaves' || one.leavesFirst || one.story === 'times out'),
   "a pool's response under two scopes may miss an earlier compression": (one) =>
     one.mount === 'two scopes' &&
     one.framework !== 'Fastify' &&

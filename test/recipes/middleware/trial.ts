@@ -211,7 +211,7 @@ class Trial {
   }
 
   async #eventually(holds: () => boolean): Promise<boolean> {
-    for (const endMs = performance.now() + this.#patienceMs; !holds() && performance.now() < endMs; ) await sleep(2);
+    for (const endMs = performance.now() + this.#patienceMs; !holds() && performance.now() < endMs;) await sleep(2);
     return holds();
   }
 
@@ -253,7 +253,7 @@ class Trial {
   /** Sends a request until its key is no longer held. */
   async #poll(sent: Sent, waitsForLease: boolean, server = this.#guarded): Promise<Received> {
     let got = await server.send(sent);
-    for (const endMs = performance.now() + this.#patienceMs; got.status === 409 && performance.now() < endMs; ) {
+    for (const endMs = performance.now() + this.#patienceMs; got.status === 409 && performance.now() < endMs;) {
       if (waitsForLease) this.#timers.nearLeaseEnd();
       got = await sleep(10).then(() => server.send(sent));
     }

@@ -1,7 +1,7 @@
 const LF = 0x0a;
 
 /**
- * Splits bytes at each LF only: `node:readline` also ends a line at U+2028, on Node 24. The CR of a CRLF stays at the
+ * Splits bytes at each LF only: `node:readline` also ends a line at U+2028. The CR of a CRLF stays at the
  * end of its line, as white space.
  * @param bytesMax the longest line. Of a longer one, only the first `bytesMax + 1` bytes are returned, as soon as
  * they arrive.

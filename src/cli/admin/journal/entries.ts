@@ -10,7 +10,7 @@ import { applyAmong, decodeEntry, entriesAfter } from '../../../protocol/retirem
  * @throws UnavailableError if the member does not send one of them.
  */
 export async function* pullEntries(source: Source, after: number, last: number): AsyncGenerator<Pulled> {
-  for (let pulled = after; pulled < last; ) {
+  for (let pulled = after; pulled < last;) {
     const names = entriesAfter(pulled, last);
     const page = await source({ type: 'pull', after: JOURNAL_START, withProposals: true, names });
     const { registers, sender } = page;
@@ -45,7 +45,7 @@ export async function takeRules(source: Source, rules: Retirements, entries: num
 async function pullTable(source: Source): Promise<{ rules: readonly Retirement[]; entries: number } | undefined> {
   const rules: Retirement[] = [];
   let first: Pulled | undefined;
-  for (let next: number | undefined = 0; next !== undefined; ) {
+  for (let next: number | undefined = 0; next !== undefined;) {
     const page: Pulled = await source({ type: 'pull', after: JOURNAL_END, withProposals: false, table: next });
     first ??= page;
     if (page.table === undefined || page.sender.session !== first.sender.session) return undefined;

@@ -69,7 +69,7 @@ async function persist(
   patience: { factor: number },
   attempt: () => Promise<ToolPage>,
 ): Promise<ToolPage> {
-  for (let attempts = 0; ; ) {
+  for (let attempts = 0; ;) {
     try {
       return await attempt();
     } catch (error) {

@@ -159,7 +159,7 @@ export async function createCluster(
 /** Loads the entries of the log of retirement from all stores, until none of them has any of the next ones. */
 async function entriesOf(stores: readonly Store[]): Promise<readonly SavedRegister[]> {
   const entries: SavedRegister[] = [];
-  for (let after = 0, found = -1; found < entries.length; ) {
+  for (let after = 0, found = -1; found < entries.length;) {
     found = entries.length;
     const names = entriesAfter(after);
     for (const store of stores) {

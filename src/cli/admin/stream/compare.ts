@@ -63,7 +63,7 @@ export async function compareJournals(
 async function compareJournal(member: MemberId, options: JournalOptions): Promise<JournalReport> {
   const report = { member, lacking: 0, names: [] as string[] };
   let isOver = false;
-  for (let after = 0; !isOver; ) {
+  for (let after = 0; !isOver;) {
     const { upTo, commits, lacking, names } = await comparePage(member, after, options);
     report.lacking += lacking;
     report.names.push(...names.slice(0, NAMES_SHOWN - report.names.length));

@@ -89,7 +89,7 @@ export class Coordinator {
     }
     const seals = new Seals(this.#context, this.#parts);
     step.waitsFor('waits for its disk');
-    for (let rounds = 0; !step.signal.aborted && !this.#isEnough(seals.all); ) {
+    for (let rounds = 0; !step.signal.aborted && !this.#isEnough(seals.all);) {
       await seals.ask((sealed) => this.#isEnough(sealed));
       step.waitsFor(`waits for ${seals.missing.join(', ')} to answer`);
       if (rules.hasEnded(epoch, storesOf(seals.all))) rounds += 1;

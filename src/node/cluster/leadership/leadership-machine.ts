@@ -1,14 +1,7 @@
 import { setup } from 'xstate';
 
 export type LeadershipState =
-  | 'joining'
-  | 'following'
-  | 'actingLeader'
-  | 'leading'
-  | 'cutOff'
-  | 'standingAside'
-  | 'handingOver'
-  | 'left';
+  'joining' | 'following' | 'actingLeader' | 'leading' | 'cutOff' | 'standingAside' | 'handingOver' | 'left';
 
 /** The states in which a member subscribes to the clients' writes. */
 export const TAKING_WRITES: ReadonlySet<LeadershipState> = new Set(['actingLeader', 'leading', 'handingOver']);

@@ -67,8 +67,7 @@ export class Leadership {
   /** The members ahead of this one, the nearest first. */
   readonly #ahead: readonly Ahead[];
   /** Resolves once this member has left the writes to others. */
-  readonly #left: Promise<void>;
-  readonly #resolveLeft: () => void;
+  readonly #left = Promise.withResolvers<void>();
   /** The requests of `#askWhoTakes`. */
   readonly #questions: OpenRequests;
   /** The state of the machine, which alone sets it. */
@@ -118,11 +117,6 @@ export class Leadership {
       onChange?.();
     };
     this.child = new Child('leadership', leadershipMachine, { isHome: place === 0, onEnter });
-    let resolveLeft: () => void = () => undefined;
-    this.#left = new Promise((resolve) => {
-      resolveLeft = resolve;
-    });
-    this.#resolveLeft = resolveLeft;
   }
 
   get takesWrites(): boolean {
@@ -204,7 +198,7 @@ export class Leadership {
   handOver(): Promise<void> {
     const { transport, members } = this.#context;
     if (this.#state === 'joining') this.stop();
-    if (!this.#isWatching) return this.#left;
+    if (!this.#isWatching) return this.#left.promise;
     this.#stopWatching();
     if (this.takesWrites && members > 1 && this.#peers.hearsMajority) {
       this.child.send({ type: 'HAND_OVER' });
@@ -213,7 +207,7 @@ export class Leadership {
       this.stop();
       transport.tell(this.#leadershipMessage());
     }
-    return this.#left;
+    return this.#left.promise;
   }
 
   /** Gives up the writes at once. A member calls it before it ends, so that its service learns of it. */
@@ -221,7 +215,7 @@ export class Leadership {
     this.#stopWatching();
     this.child.send({ type: 'LEAVING' });
     // At the end of an epoch the machine has already stopped, and the service keeps its subscription to writes.
-    this.#resolveLeft();
+    this.#left.resolve();
   }
 
   get #isWatching(): boolean {
@@ -239,7 +233,7 @@ export class Leadership {
     if (takesWrites && !tookWrites) this.#context.transport.tell(this.#leadershipMessage());
     if (state !== 'left') return;
     this.#stopWatching();
-    this.#resolveLeft();
+    this.#left.resolve();
   }
 
   /** Returns whether this member or one ahead of it takes the writes and can decide them; undefined if unknown. */

@@ -108,7 +108,7 @@ export class Lister {
     const fitting = bytesMax / (SHORT_NAME_BYTES + NAME_AROUND_BYTES + (withValues ? VALUE_AROUND_BYTES : 0));
     const count = Math.max(1, Math.min(limit, Math.floor(fitting)));
     const endMs = clock.now() + PAGE_MS;
-    for (let range = { pattern, after, count }; ; ) {
+    for (let range = { pattern, after, count }; ;) {
       const found = await store.namesAfter(range);
       if (found.problem !== undefined) return withoutIndex(found.problem);
       const page = await this.#decidedAmong(withUndecided(found, barrierResult.undecided, range), request, endMs);
@@ -128,7 +128,7 @@ export class Lister {
     const registers: Listed[] = [];
     let room = request.bytesMax;
     let soFar: Page | undefined;
-    for (let from = 0; from < names.length; ) {
+    for (let from = 0; from < names.length;) {
       if (soFar !== undefined && this.#parts.clock.now() >= endMs) return soFar;
       const some = within(this.#parts.window.room, names.slice(from, from + stepMax));
       const decided = await this.#readUnknown(some, withValues);

@@ -25,7 +25,7 @@ export interface AnsweringOptions {
   /** For writes: what handles those without a reply subject, and what reports their failures. */
   readonly published?: { readonly writes: PublishedWrites; readonly lost: LostWrites };
   /** For writes: tells whether they go into its queue. */
-  readonly member?: Pick<MemberApi, 'isQueueing' | 'hold'>;
+  readonly member?: Pick<MemberApi, 'isQueueing' | 'enqueue'>;
   /** For writes whose subject names the register. These wait in the member's queue unparsed. */
   readonly nameIn?: ((message: Msg) => string) | undefined;
   /** Receives the headers of each reply that may have an error. */
@@ -102,7 +102,8 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
   const handleInTurn = (message: Msg, receivedMs: number) => {
     if (!member?.isQueueing) return handle(message, receivedMs);
     const goOn = (isRefused: boolean) => attempt(() => (isRefused ? refuse : handle)(message, receivedMs), onFailure);
-    if (nameIn === undefined || !member.hold?.(nameIn(message), message.data.length, goOn)) handle(message, receivedMs);
+    if (nameIn === undefined || !member.enqueue?.(nameIn(message), message.data.length, goOn))
+      handle(message, receivedMs);
     // Otherwise a burst would grow too old in the intake, while the member works on its window.
     return 'free';
   };

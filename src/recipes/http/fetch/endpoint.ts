@@ -8,7 +8,7 @@ import { assertFunction, type HttpIdempotencyOptions } from '../options.ts';
 import { type Answer, readResponse, toResponse } from '../responses.ts';
 import { ensureRun } from '../runs.ts';
 import type { IsAnswer } from '../thrown.ts';
-import { copyOf, copyWithoutBody, hideAbort, identityOf, isUnread, peekAtRequest } from './request.ts';
+import { copyWithoutBody, hideAbort, identityOf, isUnread, peekAtRequest } from './request.ts';
 
 /** Each function gets a copy of the request, and the further arguments of the endpoint. */
 export interface IdempotentEndpointOptions<Rest extends unknown[] = []>
@@ -43,7 +43,7 @@ export function idempotentEndpoint<Rest extends unknown[] = []>(
   return async (request, ...rest) => {
     const identity = identityOf(request);
     let body: Body | undefined;
-    let copy = () => (isUnread(request) ? copyOf(request) : request);
+    let copy = () => (isUnread(request) ? request.clone() : request);
     const answer = await guard.answer({
       identities: [identity],
       method: request.method,

@@ -4,15 +4,6 @@ import { isInLayerOf } from '../layers.ts';
 import { Abandoned, BodyTooLarge } from '../problems.ts';
 import { joinBytes } from '../responses.ts';
 
-/** Node 22.12 cancels the body of a request when a copy of it is garbage collected, so copies live as long as it. */
-const copies = new WeakMap<Request, Request[]>();
-
-export function copyOf(request: Request): Request {
-  const copy = request.clone();
-  copies.set(request, [...(copies.get(request) ?? []), copy]);
-  return copy;
-}
-
 /** Returns a copy that holds nothing of the body, and fails with this error if that is read. */
 export function copyWithoutBody({ url, method, headers, signal }: Request, error: unknown): Request {
   const body = new ReadableStream({ pull: (stream) => stream.error(error) }, { highWaterMark: 0 });
@@ -57,7 +48,7 @@ export function isUnread(request: Request): boolean {
 export async function peekAtRequest(request: Request, bytesMax: number): Promise<Body | undefined> {
   if (!isUnread(request)) return undefined;
   if (Number(request.headers.get('Content-Length')) > bytesMax) throw new BodyTooLarge(bytesMax);
-  const reader = copyOf(request).body?.getReader();
+  const reader = request.clone().body?.getReader();
   const chunks: Uint8Array[] = [];
   let length = 0;
   for (let read = await reader?.read(); read?.done === false; read = await reader?.read()) {

@@ -16,7 +16,7 @@ const CONNECTIONS = ['TCP', 'TLSWrap', 'Pipe', 'UDP', 'MessagePort'];
 
 /** Returns whether a socket, a worker or a native addon has called the running code. */
 export function isCalledByDriver(): boolean {
-  // On Node 24, a promise has no resource, and its id is 0.
+  // A promise has no resource, and its id is 0.
   if (!hooks?.executionAsyncId()) return false;
   const resource = hooks.executionAsyncResource();
   const name = resource.constructor?.name;

@@ -74,7 +74,7 @@ export async function readNames(trial: Trial): Promise<void> {
   const pattern = dice.pick(['>', 'a.*', 'a.>', '*.1', 'b.1.x', 'c.>']);
   const [from, count] = [dice.pick(['', '', 'a.10', 'b']), dice.pick([3, 50])];
   const listed: string[] = [];
-  for (let after: string | undefined = from; after !== undefined; ) {
+  for (let after: string | undefined = from; after !== undefined;) {
     const { names, next }: Awaited<ReturnType<typeof store.namesAfter>> = await bench.settle(
       store.namesAfter({ pattern, after, count }),
     );

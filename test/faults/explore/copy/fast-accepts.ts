@@ -104,7 +104,7 @@ async function partsOf(history: readonly Event[], rules: Partial<Rules>): Promis
   const parts: Part[] = [];
   for (const from of ends.filter(({ commit }) => commit < to.commit)) {
     const saved: string[] = [];
-    for (let commit = from.commit; commit < to.commit; ) {
+    for (let commit = from.commit; commit < to.commit;) {
       const page = await store.savedAfter(commit);
       saved.push(...page.names);
       commit = page.upTo;

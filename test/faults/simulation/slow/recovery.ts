@@ -86,6 +86,6 @@ export const computing: Load = (writers) => repeated(() => writers.writeWhileCom
 
 async function repeated(step: () => Promise<readonly string[]>): Promise<string[]> {
   const outcomes: string[] = [];
-  for (const endMs = performance.now() + LOAD_MS; performance.now() < endMs; ) outcomes.push(...(await step()));
+  for (const endMs = performance.now() + LOAD_MS; performance.now() < endMs;) outcomes.push(...(await step()));
   return outcomes;
 }

@@ -32,7 +32,7 @@ export async function buildImages(work: string, supplies: Supplies, undo: Undo):
     docker build --tag ${IMAGES.present} --build-context build=${quoted(firstStage)} context
     cp released/app/Dockerfile context
     docker build --tag ${IMAGES.released} --build-context build=released context
-    printf '%s\\n' 'FROM node:24-bookworm-slim' 'USER 65535' 'ENTRYPOINT ["sleep", "infinity"]' | docker build --tag localhost/pause:1 -
+    printf '%s\\n' 'FROM node:26-bookworm-slim' 'USER 65535' 'ENTRYPOINT ["sleep", "infinity"]' | docker build --tag localhost/pause:1 -
     printf '%s\\n' 'FROM nats:2.15' 'COPY wget /usr/bin/' | docker build --tag nats:2.15-alpine --file - alpine
     docker save --output images.tar ${IMAGES.present} ${IMAGES.released} nats:2.15 nats:2.15-alpine localhost/pause:1`);
   return join(work, 'images.tar');

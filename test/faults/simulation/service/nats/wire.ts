@@ -21,7 +21,7 @@ export const PONG = Buffer.from('PONG\r\n');
 /** Parses what a client has sent. The package `nats` never splits an operation between two writes. */
 export function* operationsIn(frame: Uint8Array): Generator<Operation> {
   const all = Buffer.from(frame);
-  for (let at = 0; at < all.length; ) {
+  for (let at = 0; at < all.length;) {
     const end = all.indexOf(CRLF, at);
     const [verb, first = '', ...rest] = all.toString('latin1', at, end).split(' ');
     at = end + CRLF.length;

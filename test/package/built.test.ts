@@ -8,7 +8,6 @@ import { startScript } from '../cli/support.ts';
 import { ROOT } from '../docs/page.ts';
 import { SHIPPED_MAIN } from '../support/command.ts';
 import { natsServer, temporaryDirectory } from '../support/host.ts';
-import { needNode24 } from '../support/programs.ts';
 import { undo } from '../support/undo.ts';
 
 const SERVICE = `
@@ -20,21 +19,22 @@ import 'stele/recipes';
 const nats = await connect({ servers: process.argv[1] });
 const registers = createRegisters(nats, { timeoutMs: 60_000 });
 const { outcome } = await registers.write('orders.1', 'alice');
-console.log(parseInt(process.versions.node), outcome, await registers.read('orders.1'));
+console.log(outcome, await registers.read('orders.1'));
 await nats.close();`;
 
-test('under Node 24, a member of the built package serves the library and the command line', async () => {
-  const node = needNode24();
+test('a member of the built package serves the library and the command line', async () => {
   const { url } = await natsServer();
   const environment = { STELE_NATS: url, STELE_DATA: await temporaryDirectory() };
-  const stele = (...args: string[]) => startScript(SHIPPED_MAIN, args, environment, node);
+  const stele = (...args: string[]) => startScript(SHIPPED_MAIN, args, environment);
   expect(await stele('init', '--id', 'n1', '--members', 'n1').ended).toMatchObject({ code: 0 });
   const member = stele('node', '--log-format', 'json');
   undo.add(() => member.process.kill('SIGKILL'));
   await member.untilPrinted(/"state":"serving"/);
 
-  const service = await promisify(execFile)(node, ['--input-type=module', '--eval', SERVICE, url], { cwd: ROOT });
-  expect(service).toEqual({ stdout: '24 won alice\n', stderr: '' });
+  const service = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', SERVICE, url], {
+    cwd: ROOT,
+  });
+  expect(service).toEqual({ stdout: 'won alice\n', stderr: '' });
   const read = await stele('read', 'orders.1', '--timeout', '60000').ended;
   expect(read).toMatchObject({ code: 0, stdout: expect.stringContaining('alice') });
 
@@ -44,11 +44,10 @@ test('under Node 24, a member of the built package serves the library and the co
 });
 
 test('without sqlite3 a member uses node:sqlite and says so, and each driver opens what the other left', async () => {
-  const node = needNode24();
   const { url } = await natsServer();
   const environment = { STELE_NATS: url, STELE_DATA: await temporaryDirectory() };
   const builtin = { ...environment, NODE_OPTIONS: `--require "${join(ROOT, 'test/support/without-sqlite3.cjs')}"` };
-  const init = startScript(SHIPPED_MAIN, ['init', '--id', 'n1', '--members', 'n1'], builtin, node);
+  const init = startScript(SHIPPED_MAIN, ['init', '--id', 'n1', '--members', 'n1'], builtin);
   expect(await init.ended).toMatchObject({ code: 0 });
   const nats = await connect({ servers: url });
   undo.add(() => nats.close());
@@ -62,7 +61,7 @@ test('without sqlite3 a member uses node:sqlite and says so, and each driver ope
     [environment, 'SIGTERM'],
   ] as const;
   for (const [life, [variables, signal]] of lives.entries()) {
-    const member = startScript(SHIPPED_MAIN, ['node', '--log-format', 'json'], variables, node);
+    const member = startScript(SHIPPED_MAIN, ['node', '--log-format', 'json'], variables);
     undo.add(() => member.process.kill('SIGKILL'));
     await member.untilPrinted(/"state":"serving"/);
     for (let earlier = 0; earlier < life; earlier += 1) expect(await registers.read(`life.${earlier}`)).toBe(earlier);
