@@ -6,6 +6,7 @@ import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
 import express from 'express';
 import fastify, { type FastifyInstance } from 'fastify';
 import { Hono, type MiddlewareHandler } from 'hono';
+import { Hono as Hono4 } from 'hono4';
 import multer from 'multer';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import * as recipes from '../../../src/recipes/index.ts';
@@ -156,18 +157,22 @@ describe('a version with other private parts is refused', () => {
     expect(handler).not.toHaveBeenCalled();
   });
 
-  test('in Hono, only if middleware follows', async () => {
+  // Hono 4 lists its routes in public, so it is refused only if middleware follows.
+  test.each([
+    ['4', Hono4 as unknown as typeof Hono, (isReplay: boolean) => ({ body: 'paid', isReplay })],
+    ['5', Hono, () => refusal(UNKNOWN)],
+  ])('in Hono %s', async (_, App, withoutMiddleware) => {
     const hide: MiddlewareHandler = (context, next) => {
       Object.setPrototypeOf(context.req, Object.create(Object.getPrototypeOf(context.req)));
       return next();
     };
-    const app = new Hono().onError((error, context) => context.text(`${error}`, 500));
+    const app = new App().onError((error, context) => context.text(`${error}`, 500));
     app.use(hide, recipes.honoIdempotency(registers, OPTIONS));
     app.put('/pay', (_, next) => next()).all('/pay', (context) => context.text('paid'));
     const send = await clientOf(listenerOf(app));
     for (const isReplay of [false, true]) {
       expect(await send({ method: 'PUT' })).toMatchObject(refusal(UNKNOWN));
-      expect(await send()).toMatchObject({ body: 'paid', isReplay });
+      expect(await send()).toMatchObject(withoutMiddleware(isReplay));
     }
   });
 
