@@ -126,6 +126,8 @@ const shared: ProjectConfig = {
   testTimeout: 180_000,
   hookTimeout: 180_000,
   expect: { poll: { timeout: 60_000 } },
+  // A spy of `beforeAll` keeps its calls for the whole file.
+  clearMocks: false,
   pool: 'forks',
   // Files share the modules that a worker has loaded: loading them for each file takes half of the time.
   isolate: false,

@@ -32,7 +32,7 @@ async function run(url, dataDir) {
 }
 `;
 
-const IMPORTS = "import { createRequire as c } from 'node:module'; const require = c(import.meta.url);";
+const IMPORTS = "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);";
 
 test.each([
   ['CommonJS', { format: 'cjs', outfile: 'dist/bundle.cjs' }],

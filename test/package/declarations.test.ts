@@ -26,6 +26,9 @@ const CALLS = {
   nextTerm: "recipes.nextTerm(registers, 'a', { epoch: 1, leader: 'b' })",
   lead: "recipes.lead(registers, 'a', async (term) => term)",
   listAndWatch: "recipes.listAndWatch(orders, 'orders.>')",
+  Cell: "new recipes.Cell<string>(registers, 'a')",
+  UniqueKeys: "new recipes.UniqueKeys(registers, 'a')",
+  withLock: "recipes.withLock(registers, { scope: 'a', key: 'b' }, (lock) => lock)",
   runOnce: "recipes.runOnce(registers, 'a', 'b', async () => 1)",
   SharedLog: "new recipes.SharedLog<string>(registers, 'a')",
   withIdempotencyKey: "recipes.withIdempotencyKey(registers, 'a', async () => 1)",
@@ -60,6 +63,8 @@ const orders = registers.typed('orders', schema);
 const METHODS = `
 export const ofClient = resultsOf(orders);
 export const ofLog = resultsOf(SharedLog);
+export const ofCell = resultsOf(Cell);
+export const ofKeys = resultsOf(UniqueKeys);
 export const ofNode = createNode.then(resultsOf);
 export const ofTestRegisters = resultsOf(createMemoryRegisters);
 export const ofCluster = startTestCluster.then(resultsOf);

@@ -37,8 +37,13 @@ export async function runSession(main: string): Promise<Session> {
     const args = line.replace(/ #.*/, '').replaceAll('~', directory).split(' ');
     // Its recoveries have one member of two, and no backup of the stream. Earlier releases lack that flag.
     const variables = { STELE_NATS: cluster.url, STELE_TIMEOUT: '60000', STELE_ACCEPT_LOSS: '1' };
-    const { code, stdout } = await startScript(main, args[0] === 'export' ? args : [...args, '--json'], variables)
-      .ended;
+    const command = startScript(main, args[0] === 'export' ? args : [...args, '--json'], variables);
+    if (args[1] === 'follow')
+      command.untilPrinted(/"version".*\n/).then(
+        () => command.process.kill(),
+        () => undefined,
+      );
+    const { code, stdout } = await command.ended;
     const lines = stdout.replaceAll(directory, '~').split('\n').filter(Boolean);
     return { code, lines: lines.map((text) => withoutBystanders(line, JSON.parse(text))) };
   };
@@ -93,6 +98,11 @@ export async function runSession(main: string): Promise<Session> {
     lines: [{ stores: [erased, erased], stream: { state: expect.stringMatching(/^(erased|removed)$/) } }],
   });
   await record('retired orders.1', 'retired logs.5', 'read orders.1 # retired', 'write logs.2 late --op-id op-4');
+
+  await record('cell set config 1');
+  await record('cell get config', 'cell follow config');
+  // A release without cells must end with as many registers.
+  await run('write config.1 1');
 
   await stop('n1');
   const down = { note: expect.stringMatching(/^last heard/) };

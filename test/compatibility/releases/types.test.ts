@@ -19,6 +19,7 @@ const INTENDED: readonly RegExp[] = [
   /^lacks Provided of index\.ts$/,
   /^passes (Decisions\.drain|KeptDecision\.(ack|deliveries|nak)|Listing\.hasMore|TestRegisters\.(passTime|spawn))$/,
   /^passes (RegisterClient|TestRegisters)\.(answerPings|decode|encodeExactly|list|ping|retire|untyped)$/,
+  /^passes ClientMethods\.decode$/,
   // A whole `Settings` object has all settings.
   /^passes Settings\.(acceptorBytesMax|catchUpPercent|chargeSilentMs|homeAwayMs|joinListenMs|lingerMs|probeDelayMs)$/,
   // The default connection is a `GivenConnection`. One of `nats` 2 still fits it, and has more members.

@@ -57,7 +57,8 @@ export class OperationQueue {
   begin(bytes: number): (isFinished: boolean) => void {
     const begun = this.#window.begin(bytes);
     return (isFinished) => {
-      this.#window.end(begun, isFinished, this.#first !== undefined);
+      const backlog = this.#isFlood ? 'flood' : 'burst';
+      this.#window.end(begun, isFinished, this.#first === undefined ? 'none' : backlog);
       this.#wake();
     };
   }

@@ -7,8 +7,8 @@ import { batchBytesMaxOf, ENTRY_OVERHEAD_BYTES } from '../message-limits.ts';
  *
  * Each operation measures the rate by what was finished while it ran. One that met the target can only raise the
  * window, since it may have had few others to measure. Members finish their work in steps, a commit or a batch at a
- * time. The target spans several of those, so slow disks get a larger window, as far members do. A quick member
- * gets no more than it may have in flight: further work would only burden its garbage collector.
+ * time. The target spans several of those, so slow disks get a larger window, as far members do. In a flood, a quick
+ * member gets no more than it may have in flight: further work would only burden its garbage collector.
  */
 
 /** The smallest window. */
@@ -28,6 +28,9 @@ export interface Begun {
   readonly sinceMs: number;
   readonly finishedBefore: number;
 }
+
+/** What waits for room. */
+type Backlog = 'none' | 'burst' | 'flood';
 
 export type WindowContext = Pick<MemberContext, 'clock' | 'settings' | 'transport' | 'timeouts'>;
 
@@ -66,8 +69,7 @@ export class RateWindow {
     return { batches, sinceMs: clock.now(), finishedBefore: this.#finished };
   }
 
-  /** @param isNeeded whether other operations wait for room. */
-  end({ batches, sinceMs, finishedBefore }: Begun, isFinished: boolean, isNeeded: boolean): void {
+  end({ batches, sinceMs, finishedBefore }: Begun, isFinished: boolean, backlog: Backlog): void {
     const nowMs = this.#context.clock.now();
     this.#begun -= batches;
     if (isFinished) {
@@ -77,10 +79,11 @@ export class RateWindow {
     }
     const targetMs = this.#targetMs;
     const growth = Math.min(GROWTH_MAX, targetMs / (nowMs - sinceMs));
-    const isIdle = !isNeeded && this.#begun < BATCHES_MIN;
+    const isIdle = backlog === 'none' && this.#begun < BATCHES_MIN;
     const least = Math.max(growth < 1 ? BATCHES_MIN : this.#size, isIdle ? this.#initial : 0);
-    const most = this.#initial * Math.max(1, targetMs / this.#context.settings.phaseTimeoutMs);
-    this.#size = Math.min(most, Math.max(least, (this.#finished - finishedBefore) * growth));
+    this.#size = Math.max(least, (this.#finished - finishedBefore) * growth);
+    if (backlog !== 'flood') return;
+    this.#size = Math.min(this.#size, this.#initial * Math.max(1, targetMs / this.#context.settings.phaseTimeoutMs));
   }
 
   #noteStep(tookMs: number): void {
