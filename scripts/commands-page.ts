@@ -27,8 +27,8 @@ const EXIT_CODES = `## Exit codes
 `;
 
 /** The page of all commands, made from their help. */
-export function commandsPage(): string {
-  const all = leavesOf(createProgram());
+export async function commandsPage(): Promise<string> {
+  const all = leavesOf(await createProgram());
   const shared = flagsOf(all.find((command) => command.name() === 'status')).filter((flag) =>
     all.every((command) => !flagsOf(command).includes('--nats') || flagsOf(command).includes(flag)),
   );

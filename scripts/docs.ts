@@ -19,6 +19,6 @@ const { args } = new Command('npm run docs --')
 
 for (const [name, { file, generate }] of Object.entries(PAGES)) {
   if (args.length > 0 && !args.includes(name)) continue;
-  writeFileSync(new URL(`../${file}`, import.meta.url), generate());
+  writeFileSync(new URL(`../${file}`, import.meta.url), await generate());
   console.log(file);
 }

@@ -12,7 +12,7 @@ if (process.argv.some((argument) => argument.includes('@'))) process.title = 'st
 onReaderGone(() => undefined);
 // A message that nobody reads must not end a command with 1, which means lost or empty.
 process.stderr.on('error', () => undefined);
-const program = createProgram();
+const program = await createProgram(process.argv[2]);
 try {
   if (foreign !== undefined) program.error(`error: ${foreign}`);
   if (process.argv.length <= 2) program.outputHelp();

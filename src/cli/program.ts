@@ -1,32 +1,36 @@
 import { Command, type Option } from 'commander';
 import { VERSION } from '../common/version.ts';
-import { addAssignCommand } from './commands/assign.ts';
-import { addBackupCommand } from './commands/backup.ts';
-import { addCellCommand } from './commands/cell.ts';
-import { addCompactCommand } from './commands/compact.ts';
-import { addCompletionCommand } from './commands/completion.ts';
-import { addDevCommand, addKeepCommand } from './commands/dev.ts';
-import { addExportCommand } from './commands/export.ts';
-import { addImportCommand } from './commands/import.ts';
-import { addInitCommand } from './commands/init.ts';
-import { addLeadCommand } from './commands/lead.ts';
-import { addListCommand } from './commands/list.ts';
-import { addLockCommand } from './commands/lock.ts';
-import { addMembersCommand } from './commands/members.ts';
-import { addNodeCommand } from './commands/node.ts';
-import { addOnceCommand } from './commands/once.ts';
-import { addPageCommand } from './commands/page.ts';
-import { addReadCommand } from './commands/read.ts';
-import { addReportCommand } from './commands/report.ts';
-import { addRestoreCommand } from './commands/restore.ts';
-import { addRetireCommand } from './commands/retire.ts';
-import { addRetiredCommand } from './commands/retired.ts';
-import { addStatusCommand } from './commands/status.ts';
-import { addStreamCommand } from './commands/stream.ts';
-import { addVerifyCommand } from './commands/verify.ts';
-import { addWatchCommand } from './commands/watch.ts';
-import { addWriteCommand } from './commands/write.ts';
 import { withVariable } from './environment.ts';
+
+const COMMANDS: Readonly<Record<string, () => Promise<(program: Command) => void>>> = {
+  dev: async () => (await import('./commands/dev.ts')).addDevCommand,
+  init: async () => (await import('./commands/init.ts')).addInitCommand,
+  node: async () => (await import('./commands/node.ts')).addNodeCommand,
+  write: async () => (await import('./commands/write.ts')).addWriteCommand,
+  read: async () => (await import('./commands/read.ts')).addReadCommand,
+  cell: async () => (await import('./commands/cell.ts')).addCellCommand,
+  list: async () => (await import('./commands/list.ts')).addListCommand,
+  watch: async () => (await import('./commands/watch.ts')).addWatchCommand,
+  lock: async () => (await import('./commands/lock.ts')).addLockCommand,
+  lead: async () => (await import('./commands/lead.ts')).addLeadCommand,
+  once: async () => (await import('./commands/once.ts')).addOnceCommand,
+  status: async () => (await import('./commands/status.ts')).addStatusCommand,
+  page: async () => (await import('./commands/page.ts')).addPageCommand,
+  members: async () => (await import('./commands/members.ts')).addMembersCommand,
+  retire: async () => (await import('./commands/retire.ts')).addRetireCommand,
+  retired: async () => (await import('./commands/retired.ts')).addRetiredCommand,
+  stream: async () => (await import('./commands/stream.ts')).addStreamCommand,
+  backup: async () => (await import('./commands/backup.ts')).addBackupCommand,
+  verify: async () => (await import('./commands/verify.ts')).addVerifyCommand,
+  compact: async () => (await import('./commands/compact.ts')).addCompactCommand,
+  assign: async () => (await import('./commands/assign.ts')).addAssignCommand,
+  restore: async () => (await import('./commands/restore.ts')).addRestoreCommand,
+  export: async () => (await import('./commands/export.ts')).addExportCommand,
+  import: async () => (await import('./commands/import.ts')).addImportCommand,
+  report: async () => (await import('./commands/report.ts')).addReportCommand,
+  completion: async () => (await import('./commands/completion.ts')).addCompletionCommand,
+  keep: async () => (await import('./commands/dev.ts')).addKeepCommand,
+};
 
 const MORE = `
 Start here:
@@ -49,7 +53,8 @@ class SteleCommand extends Command {
   }
 }
 
-export function createProgram(): Command {
+/** @param typed the first argument. If it is a command, the others are left out, because loading them takes time. */
+export async function createProgram(typed = ''): Promise<Command> {
   const program = new SteleCommand('stele')
     .description('A fault-tolerant, write-once distributed register on NATS.')
     .version(VERSION, '--version', 'print the version')
@@ -57,33 +62,9 @@ export function createProgram(): Command {
     .addHelpText('after', MORE)
     .configureOutput({ outputError: (sentence, write) => write(withoutValues(sentence)) })
     .exitOverride();
-  addDevCommand(program);
-  addInitCommand(program);
-  addNodeCommand(program);
-  addWriteCommand(program);
-  addReadCommand(program);
-  addCellCommand(program);
-  addListCommand(program);
-  addWatchCommand(program);
-  addLockCommand(program);
-  addLeadCommand(program);
-  addOnceCommand(program);
-  addStatusCommand(program);
-  addPageCommand(program);
-  addMembersCommand(program);
-  addRetireCommand(program);
-  addRetiredCommand(program);
-  addStreamCommand(program);
-  addBackupCommand(program);
-  addVerifyCommand(program);
-  addCompactCommand(program);
-  addAssignCommand(program);
-  addRestoreCommand(program);
-  addExportCommand(program);
-  addImportCommand(program);
-  addReportCommand(program);
-  addCompletionCommand(program);
-  addKeepCommand(program);
+  const only = Object.hasOwn(COMMANDS, typed) && typed !== 'completion' ? COMMANDS[typed] : undefined;
+  const loaders = only === undefined ? Object.values(COMMANDS) : [only];
+  for (const add of await Promise.all(loaders.map((load) => load()))) add(program);
   return program;
 }
 

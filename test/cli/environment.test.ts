@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { createProgram } from '../../src/cli/program.ts';
 
-test('a flag that takes several values keeps them all, be it given once or several times', () => {
-  const program = createProgram();
+test('a flag that takes several values keeps them all, be it given once or several times', async () => {
+  const program = await createProgram();
   const rewrite = program.commands.flatMap(({ commands }) => commands).find((command) => command.name() === 'rewrite');
   rewrite?.action(() => undefined);
   const stores = ['--from', '/mnt/n3', '/mnt/n4', '--from', '/mnt/n5'];

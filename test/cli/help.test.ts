@@ -6,7 +6,7 @@ import { run } from './support.ts';
 
 /** The exit codes after SIGHUP, SIGINT and SIGTERM. */
 const SIGNAL_CODES = [129, 130, 143];
-const PUBLIC = createProgram().commands.filter((command) => command.name() !== 'keep');
+const PUBLIC = (await createProgram()).commands.filter((command) => command.name() !== 'keep');
 
 /** Lists the commands that have no subcommands, with their full names. */
 function leavesOf(command: Command, name = command.name()): [string, Command][] {

@@ -1,6 +1,6 @@
 import { createServer } from 'node:http';
 import { expect, test } from 'vitest';
-import { problemWithAddress } from '../../src/cli/http.ts';
+import { problemWithAddress } from '../../src/cli/address.ts';
 import { initStore } from '../../src/node/index.ts';
 import { namesIn } from '../node/observe/series.ts';
 import { freePort, natsServer, temporaryDirectory, until } from '../support/host.ts';

@@ -5,8 +5,8 @@ import { createProgram } from '../../src/cli/program.ts';
 
 const optionsOf = ({ options, commands }: Command): Option[] => [...options, ...commands.flatMap(optionsOf)];
 
-test.each(['false', 'False\r', ' 0 ', '"no"\n'])('the variable of every switch leaves it off with %j', (no) => {
-  const switches = optionsOf(createProgram()).flatMap((option) => (option.isBoolean() && option.envVar) || []);
+test.each(['false', 'False\r', ' 0 ', '"no"\n'])('the variable of every switch leaves it off with %j', async (no) => {
+  const switches = optionsOf(await createProgram()).flatMap((option) => (option.isBoolean() && option.envVar) || []);
   const environment = Object.fromEntries(switches.map((variable) => [variable, no]));
   expect(switches).toContain('STELE_JSON');
   tidyEnvironment(environment);

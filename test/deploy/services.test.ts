@@ -37,9 +37,11 @@ const toolbox = parse(read('deploy/kubernetes/toolbox.yaml')).spec.template.spec
 const job = parse(read('deploy/kubernetes/backup.yaml')).spec.jobTemplate.spec.template.spec;
 const unit = read('deploy/systemd/stele.service');
 
+const program = await createProgram();
+
 /** Lists the variables that a command reads. */
 function variablesOf(...names: readonly string[]): readonly (string | undefined)[] {
-  const commands = createProgram().commands.filter((command) => names.includes(command.name()));
+  const commands = program.commands.filter((command) => names.includes(command.name()));
   return commands.flatMap(({ options }) => options.map(({ envVar }) => envVar));
 }
 
@@ -163,9 +165,7 @@ test('systemd starts a member again, unless that cannot help', () => {
   const settingOf = (name: string) => new RegExp(`^${name}=(.*)$`, 'm').exec(unit)?.[1];
   const [, ...args] = settingOf('ExecStart')?.split(' ') ?? [];
   const [command = '', ...flags] = args.filter((arg) => !arg.startsWith('/'));
-  const known = createProgram()
-    .commands.find((one) => one.name() === command)
-    ?.options.map(({ long }) => long);
+  const known = program.commands.find((one) => one.name() === command)?.options.map(({ long }) => long);
   expect(known).toEqual(expect.arrayContaining(flags));
   const hopeless = [EXIT.badInput, EXIT.storeRefused, EXIT.driverMissing];
   expect(settingOf('RestartPreventExitStatus')).toBe(hopeless.join(' '));

@@ -17,6 +17,6 @@ test('docs/SETTINGS.md has every setting as the code has it: run `npm run docs` 
   expect(readPage('docs/SETTINGS.md')).toBe(settingsPage());
 });
 
-test('docs/COMMANDS.md has every command as its help has it: run `npm run docs` after a change of one', () => {
-  expect(readPage('docs/COMMANDS.md')).toBe(commandsPage());
+test('docs/COMMANDS.md has every command as its help has it: run `npm run docs` after a change of one', async () => {
+  expect(readPage('docs/COMMANDS.md')).toBe(await commandsPage());
 });

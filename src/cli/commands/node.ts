@@ -2,8 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { LevelWithSilent } from 'pino';
 import type { GivenSettings } from '../../common/settings.ts';
+import { parseAddress, problemWithAddress } from '../address.ts';
 import { action, EXIT, exitCodeOf, runbookIn, sentenceOf } from '../failure.ts';
-import { parseAddress, problemWithAddress, type Running, serveHttp } from '../http.ts';
+import type { Running } from '../http.ts';
 import { listenForShutdown } from '../interruption.ts';
 import { addServiceFlags, checked, domainOption, groupOption, type ServiceFlags } from '../options.ts';
 import { patiently } from '../patience.ts';
@@ -133,6 +134,7 @@ async function runNode(flags: NodeFlags): Promise<number> {
     const address = flags.http === undefined ? undefined : parseAddress(flags.http);
     if (address !== undefined) {
       running.names = await peekNames(flags.data);
+      const { serveHttp } = await import('../http.ts');
       const url = await patiently(log, signal, () => serveHttp(address, running));
       log.info(`serves metrics and probes on ${url}`);
     }

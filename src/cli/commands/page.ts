@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import { UnavailableError } from '../../common/contract/errors.ts';
+import { type Address, parseAddress, problemWithAddress } from '../address.ts';
 import { action, EXIT } from '../failure.ts';
-import { type Address, parseAddress, problemWithAddress } from '../http.ts';
 import { END_OF_OUTPUT, listenForShutdown } from '../interruption.ts';
 import { addServiceFlags, checked, type ServiceFlags } from '../options.ts';
 import { onReaderGone, printLine, say } from '../output.ts';

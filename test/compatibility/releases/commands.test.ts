@@ -18,14 +18,14 @@ describe('as in the last release', () => {
   test('each command, flag, variable and code of an error exists', async () => {
     const names = await namesIn(ROOT);
     const gone = (await namesIn(release)).filter((name) => !names.includes(name)).map((name) => `${name} is gone`);
-    const breaks = [...usageBreaks(await programOf(release), createProgram()), ...gone];
+    const breaks = [...usageBreaks(await programOf(release), await createProgram()), ...gone];
     expect(unexpected(breaks, EXCEPTIONS.usage)).toEqual([]);
   });
 
   // On a busy machine another member may take the writes for a moment, so the clusters differ. A break shows each time.
   test('each command with --json prints the same fields and exit code', { timeout: 600_000, retry: 1 }, async () => {
     const [earlier, later] = await Promise.all([runSession(join(release, 'dist/cli/main.js')), runSession(MAIN)]);
-    expect(unrunCommands(createProgram(), later)).toEqual([]);
+    expect(unrunCommands(await createProgram(), later)).toEqual([]);
     expect(unexpected(outputBreaks(earlier, later), EXCEPTIONS.output)).toEqual([]);
   });
 });

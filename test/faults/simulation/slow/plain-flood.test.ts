@@ -214,7 +214,7 @@ longTest('between far members the window is larger', async () => {
   const { end } = RateWindow.prototype;
   vi.spyOn(RateWindow.prototype, 'end').mockImplementation(function (this: RateWindow, begun) {
     // A window that measures no rate stays as it began.
-    end.call(this, begun, false, true);
+    end.call(this, begun, false, 'burst');
   });
   expect(scaledMs).toBeLessThan(0.75 * (await burstMs()));
 });
