@@ -12,7 +12,7 @@ export function parseExactly(bytes: Uint8Array): { readonly value: unknown } | u
 
 function isAsWritten(text: string, value: unknown): boolean {
   try {
-    return JSON.stringify(value) === text;
+    return JSON.stringify(value) === text.trimEnd();
   } catch {
     return false; // It is nested too deeply for `JSON.stringify`.
   }
