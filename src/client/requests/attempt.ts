@@ -11,6 +11,8 @@ export type Unanswered<Reply> =
   | {
       readonly type: 'in-doubt';
       readonly failure: Failure;
+      /** The outcome in the reply, if a member has sent one. */
+      readonly outcome?: string;
       /** The final result, if the attempt is only overdue. Never rejects. */
       readonly late?: Promise<Reply | Unanswered<Reply>>;
     }

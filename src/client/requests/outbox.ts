@@ -146,7 +146,7 @@ export class Outbox {
     const { breaker, overload } = this.#shared;
     const { scope, sentMs, isRepeat } = sent;
     if ('late' in result) void result.late?.then((late) => this.#learn(late, sent, true));
-    const signs = signsOf(result);
+    const signs = signsOf(result, this.#options.hasEffects);
     const { answered, isWon, isRead, isRefused } = signs;
     if (answered === 0) {
       const failed = isLate || this.#options.requester.losesNothing ? undefined : outageIn(result);

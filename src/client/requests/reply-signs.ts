@@ -1,10 +1,14 @@
 import type { FrameResult } from '../../common/contract/frame.ts';
+import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
 import { type Attempt, type Failed, inDoubt, refusedWith } from './attempt.ts';
 import type { BatchAttempt } from './requester.ts';
 
 /** What the result of a message shows about the members. */
 export interface ReplySigns {
-  /** The number of its calls that were settled, or refused for another reason than an outage. */
+  /**
+   * The number of its calls that were settled, or refused for another reason than an outage. A read that is `unavailable`
+   * counts too: its member still answers the reads of decided registers.
+   */
   readonly answered: number;
   readonly isWon: boolean;
   /** Whether a read was answered. */
@@ -26,10 +30,10 @@ const UNAVAILABLE = 503;
 /** As many smaller values as a loop begins cannot fill a link for long. */
 export const LARGE_BYTES = 2_048;
 
-export function signsOf(result: Attempt | BatchAttempt): ReplySigns {
+export function signsOf(result: Attempt | BatchAttempt, hasEffects: boolean): ReplySigns {
   const signs = { answered: 0, isWon: false, isRead: false, isRefused: false, isLarge: false };
-  for (const { outcome, code, body } of partsOf(result)) {
-    if (outcome === 'unknown' || outcome === 'unavailable' || code === UNAVAILABLE) continue;
+  for (const { outcome, code, body } of partsOf(result, hasEffects)) {
+    if (outcome === 'unknown' || code === UNAVAILABLE) continue;
     signs.answered += 1;
     signs.isWon ||= outcome === 'won';
     signs.isRead ||= outcome === 'decided' || outcome === 'empty';
@@ -53,10 +57,14 @@ export function failureOfEntry(entry: FrameResult | undefined): Failed {
   return entry.outcome === 'refused' ? refusedWith(entry.code, reason) : inDoubt(reason, true);
 }
 
-function partsOf(result: Attempt | BatchAttempt): readonly Part[] {
+function partsOf(result: Attempt | BatchAttempt, hasEffects: boolean): readonly Part[] {
   if (!('type' in result)) return result;
   if (result.type === 'answered') return [{ outcome: result.outcome, body: result.bytes }];
+  if (result.type === 'in-doubt' && result.outcome === 'unavailable') return [{ outcome: result.outcome }];
   if (result.type !== 'not-started') return [];
-  // A closed connection counts as an answer, so that the calls that are held learn of it.
-  return [{ outcome: 'refused', code: result.failure.isTransient ? result.status : 0 }];
+  // A closed connection counts as an answer, so that the calls that are held learn of it. So does a write that reached
+  // nobody, since it leaves no doubt. Reads stay held then: their values would all arrive at once.
+  const { isTransient, cause } = result.failure;
+  const isAnswer = !isTransient || (hasEffects && natsFaultOf(cause) === 'no-responders');
+  return [{ outcome: 'refused', code: isAnswer ? 0 : result.status }];
 }

@@ -68,7 +68,8 @@ function attemptOf(reply: Message): Attempt {
 /** Reads a reply that says nothing about any register. */
 function failureOf(reply: Message): Unanswered<never> {
   const reason = headerOf(reply, ERROR_HEADER) || 'The service did not say why.';
-  if (headerOf(reply, OUTCOME_HEADER) !== 'refused') return inDoubt(reason, true);
+  const outcome = headerOf(reply, OUTCOME_HEADER);
+  if (outcome !== 'refused') return { type: 'in-doubt', failure: { reason, isTransient: true }, outcome };
   return refusedWith(Number(headerOf(reply, ERROR_CODE_HEADER)) || 503, reason);
 }
 

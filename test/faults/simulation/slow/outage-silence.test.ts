@@ -173,3 +173,51 @@ test.each([
       expect(repeatedMs - lostMs).toBeLessThan(tryMs + 60);
     }),
 );
+
+test.each(sample(NAMINGS, 1))(
+  'without a majority, a decided register is read among many reads that fail: $names',
+  ({ nameOf }) =>
+    withCaller(1, async ({ members, nats }) => {
+      const registers = createRegisters(await nats.connect());
+      await registers.write(nameOf(-1), 'known');
+      // A write that loses puts the decision into the cache of the home.
+      await registers.write(nameOf(-1), 'other');
+      for (const member of members.slice(1)) member.kill();
+      const failing = offer({ perSecond: 50, warmupMs: 0, durationMs: 10_000 }, (at) =>
+        registers.read(nameOf(at)).catch(() => undefined),
+      );
+      for (let read = 0; read < 3; read += 1) {
+        await sleep(2_130);
+        expect(await registers.read(nameOf(-1))).toBe('known');
+      }
+      await failing;
+    }),
+);
+
+test.each(sample(NAMINGS.toReversed(), 1))(
+  'rare writes win beside many to a group that is gone: $names',
+  ({ nameOf }) =>
+    inOutage('no member is up', async (connection) => {
+      serve(connection, 1, 'register.write.well');
+      const registers = createRegisters(connection, { timeoutMs: 1_000 });
+      const failing = offer({ perSecond: 40, warmupMs: 0, durationMs: 3_000 }, (at) =>
+        registers.write(nameOf(at), 1).catch(() => undefined),
+      );
+      await sleep(1_530);
+      expect((await registers.write('well', 1)).outcome).toBe('won');
+      await failing;
+    }),
+);
+
+test('a hasty burst of writes wins once members are up again', () =>
+  withCaller(1, async (world) => {
+    const registers = createRegisters(await world.nats.connect(), { timeoutMs: 300 });
+    world.nats.linkOf('c1').delayMs = 40;
+    for (const member of world.members) member.kill();
+    await offer({ perSecond: 20, warmupMs: 0, durationMs: 3_000 }, (at) =>
+      registers.write(`during.${at}`, 1).catch(() => undefined),
+    );
+    await world.heal();
+    const burst = await Promise.all(Array.from({ length: 50 }, (_, at) => registers.write(`after.${at}`, 1)));
+    expect(new Set(burst.map(({ outcome }) => outcome))).toEqual(new Set(['won']));
+  }));
