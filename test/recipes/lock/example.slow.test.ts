@@ -1,21 +1,24 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { startScript } from '../../cli/support.ts';
+import { readPage } from '../../docs/page.ts';
+import { createProject } from '../../package/project.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { longTest } from '../../support/long.ts';
 import { undo } from '../../support/undo.ts';
 import { type Stint, violationsIn } from '../lead/checker.ts';
 
-const EXAMPLE = join(import.meta.dirname, '../../../examples/lock.ts');
-
-/** Runs processes of the example, and records when they work. */
+/** Runs members and processes of the example from the packed package, and records when the processes work. */
 async function startStage(members: string[]) {
-  const cluster = await startCluster({ members });
+  const project = await createProject();
+  undo.add(() => project.remove());
+  await project.write('lock.ts', readPage('examples/lock.ts'));
+  const cluster = await startCluster({ members, main: join(project.directory, 'node_modules/stele/dist/cli/main.js') });
   undo.add(() => cluster.stop());
   await cluster.ready();
   const stints: Stint[] = [];
   const start = () => {
-    const running = startScript(EXAMPLE, [], { STELE_NATS: cluster.url });
+    const running = startScript(join(project.directory, 'lock.ts'), [], { STELE_NATS: cluster.url });
     const own: Stint[] = [];
     running.process.stdout?.on('data', (text) => {
       for (const [, time = '', candidate = '', token] of `${text}`.matchAll(
