@@ -41,7 +41,7 @@ export async function withLock<Result>(
     const hold = new Hold(line, ticket, settings, onOver);
     try {
       settings.signal?.throwIfAborted();
-      return await work(new Granted(ticket.token, hold));
+      return await work(heldLock(ticket.token, hold));
     } finally {
       const loss = hold.end();
       await ticket.end();
@@ -53,17 +53,12 @@ export async function withLock<Result>(
   }
 }
 
-/** The argument of the work. Its signal is only made if it is used. */
-class Granted implements HeldLock {
-  readonly token: number;
-  readonly #hold: Hold;
-
-  constructor(token: number, hold: Hold) {
-    this.token = token;
-    this.#hold = hold;
-  }
-
-  get signal(): AbortSignal {
-    return this.#hold.signal;
-  }
+/** Returns the argument of the work. Its signal is only made if it is used, and is an own property, which a spread copies. */
+function heldLock(token: number, hold: Hold): HeldLock {
+  return {
+    token,
+    get signal() {
+      return hold.signal;
+    },
+  };
 }

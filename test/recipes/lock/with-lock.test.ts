@@ -27,6 +27,16 @@ describe('a free lock', () => {
     expect(getEventListeners(signal, 'abort')).toEqual([]);
   });
 
+  test('gives the work an object that keeps its signal when it is spread into other options', async () => {
+    const leaving = new AbortController();
+    const options = await withLock(registers, { ...LOCK, signal: leaving.signal }, (lock) => {
+      const spread = { ...lock, method: 'PUT' };
+      leaving.abort('left');
+      return spread;
+    });
+    expect(options).toMatchObject({ token: 1, signal: { reason: 'left' } });
+  });
+
   test.each([undefined, '1000d'])('costs two writes and no read once it is warm, with keep %s', async (keep) => {
     await tokenOf(registers, { keep });
     const spies = (['write', 'find', 'waitFor'] as const).map((method) => vi.spyOn(registers, method));
