@@ -1,6 +1,7 @@
 import { BadInputError, type CallOptions, type RegisterClient, RetiredError } from '../../index.ts';
 import { assertCount, assertFunction, assertOptions, refuse } from '../arguments.ts';
 import { repeated } from '../outages.ts';
+import { untilLeft } from '../until-left.ts';
 import { Chain, type Version } from './chain.ts';
 import { Updater } from './updater.ts';
 
@@ -104,8 +105,8 @@ export class Cell<Value> {
    * the loop was busy or cut off, and waits through outages.
    * @throws the reason of an aborted signal, and the errors of `get` that are not retryable, from the loop.
    */
-  follow(options: CellOptions = {}): AsyncGenerator<CellState<Value>, void> {
-    return this.#follow(checked(options));
+  follow(options: CellOptions = {}): AsyncIterableIterator<CellState<Value>, void> {
+    return untilLeft(checked(options).signal, (signal) => this.#follow({ signal }));
   }
 
   async *#follow(call: CellOptions): AsyncGenerator<CellState<Value>, void> {

@@ -1,8 +1,8 @@
 import type { Decided, RegisterClient } from '../../index.ts';
 import { assertOptions, assertText, refuse } from '../arguments.ts';
 import { TIMER_MS_MAX } from '../in-progress.ts';
-import { link } from '../lead/tasks.ts';
 import { mayPass } from '../outages.ts';
+import { untilLeft } from '../until-left.ts';
 import { warnOnce } from '../warnings.ts';
 import { KnownNames } from './known-names.ts';
 import { ListSchedule } from './list-schedule.ts';
@@ -103,30 +103,4 @@ class Loop<Value> {
 
 function itemOf<Value>({ name, value, bytes, ballot, winner }: Decided<Value>): ListAndWatchItem<Value> {
   return { type: 'decided', name, value, bytes, ballot, winner };
-}
-
-/** Runs a loop with a signal that also aborts when the caller leaves it, even while it waits for an item. */
-function untilLeft<Item>(
-  signal: AbortSignal | undefined,
-  loop: (left: AbortSignal) => AsyncIterable<Item>,
-): AsyncIterator<Item, void> {
-  const leaving = new AbortController();
-  async function* run(): AsyncGenerator<Item, void> {
-    const unlink = link(leaving, signal);
-    try {
-      yield* loop(leaving.signal);
-    } catch (error) {
-      signal?.throwIfAborted();
-      if (!leaving.signal.aborted) throw error;
-    } finally {
-      unlink();
-      leaving.abort();
-    }
-  }
-  const items = run();
-  const leave = () => {
-    leaving.abort();
-    return items.return();
-  };
-  return { next: () => items.next(), return: leave };
 }

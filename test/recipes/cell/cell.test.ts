@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { Readable } from 'node:stream';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { BadInputError, RefusedError, RetiredError, UnknownOutcomeError, ValueError } from '../../../src/index.ts';
@@ -256,6 +258,17 @@ test('follow yields the latest version, skips what was replaced or trimmed, and 
   const last = caught(next());
   leaving.abort('left');
   expect(await last).toBe('left');
+});
+
+test('follow ends when it is left while it waits, as by a stream whose reader has gone', async () => {
+  const { registers, cell } = start();
+  const waits = vi.spyOn(registers, 'waitFor');
+  const states = Readable.from(cell.follow()).resume();
+  await expect.poll(() => waits.mock.calls.length).toBe(1);
+  const error = new Error('The reader has gone.');
+  states.destroy(error);
+  expect(waits.mock.calls[0]?.[1]?.signal?.aborted).toBe(true);
+  expect(await once(states, 'error')).toEqual([error]);
 });
 
 test('bad arguments are refused before anything is written', async () => {

@@ -14,7 +14,7 @@ import { undo } from '../../support/undo.ts';
 async function useBoth(registers: RegisterClient, name: string): Promise<void> {
   const open = () => new Cell<number>(registers, name);
   const states = open().follow();
-  onTestFinished(async () => void (await states.return()));
+  onTestFinished(async () => void (await states.return?.()));
   expect((await states.next()).value).toEqual({ version: 0, value: undefined });
   const [changed, isSet] = await Promise.all([states.next(), open().compareAndSet(0, 0)]);
   expect([changed.value, isSet]).toEqual([{ version: 1, value: 0 }, true]);
