@@ -5,7 +5,7 @@ import { BadInputError } from '../../common/contract/errors.ts';
 import { InProgressError, KeyReusedError } from '../../recipes/idempotent/errors.ts';
 import type { IdempotentRun } from '../../recipes/idempotent/options.ts';
 import { runIdempotent } from '../../recipes/idempotent/run.ts';
-import { mayPass } from '../../recipes/outages.ts';
+import { mayPass } from '../../recipes/lead/persist.ts';
 import { sentenceOf } from '../failure.ts';
 import { say } from '../output.ts';
 import { exitCodeOfEnding, type Job } from './job.ts';

@@ -1,5 +1,6 @@
 import { BadInputError, type CallOptions, type RegisterClient, RetiredError } from '../../index.ts';
 import { assertCount, assertFunction, assertOptions, refuse } from '../arguments.ts';
+import { mayPass } from '../lead/persist.ts';
 import { repeated } from '../outages.ts';
 import { untilLeft } from '../until-left.ts';
 import { Chain, type Version } from './chain.ts';
@@ -110,7 +111,8 @@ export class Cell<Value> {
   }
 
   async *#follow(call: CellOptions): AsyncGenerator<CellState<Value>, void> {
-    const persist = (find: () => Promise<Version>) => repeated(find, () => !call.signal?.aborted);
+    const persist = (find: () => Promise<Version>) =>
+      repeated(find, (_, error) => mayPass(error) && !call.signal?.aborted);
     for (;;) {
       const latest = await persist(() => this.#chain.latest(call));
       yield { version: latest.number, value: await this.#valueIn(latest) };

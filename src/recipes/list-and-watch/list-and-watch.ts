@@ -1,7 +1,7 @@
 import type { Decided, RegisterClient } from '../../index.ts';
 import { assertOptions, assertText, refuse } from '../arguments.ts';
 import { TIMER_MS_MAX } from '../in-progress.ts';
-import { mayPass } from '../outages.ts';
+import { mayPass } from '../lead/persist.ts';
 import { untilLeft } from '../until-left.ts';
 import { warnOnce } from '../warnings.ts';
 import { KnownNames } from './known-names.ts';
