@@ -4,8 +4,8 @@ import { Command } from 'commander';
 const BENCHMARKS: Record<string, readonly [file: string, description: string]> = {
   release: ['release/main.ts', 'all figures of README and PERFORMANCE, written into those pages'],
   compare: ['compare/main.ts', 'this build against the last release; fails if a figure is worse'],
+  interfaces: ['interfaces/main.ts', 'each feature through each interface, beside a baseline; the worst first'],
   peers: ['peers/main.ts', 'plain requests on one machine, beside JetStream KV and etcd'],
-  service: ['service/main.ts', 'calls of a Node service through the library of each system'],
   network: ['network/main.ts', 'the same over a network with a set round trip, or in three regions'],
   growth: ['growth/main.ts', 'large stores, membership changes, and the stream under --keep'],
   overload: ['overload/main.ts', 'more requests than the members can serve'],
@@ -14,7 +14,6 @@ const BENCHMARKS: Record<string, readonly [file: string, description: string]> =
   cells: ['cells/main.ts', 'values that change, with the recipe Cell, beside JetStream KV and etcd'],
   locks: ['locks/main.ts', 'the recipe withLock, beside JetStream KV and the lock of etcd3'],
   groups: ['groups.ts', 'writes to one group and to three'],
-  stream: ['stream.ts', 'writes with and without a stream of decisions'],
   moves: ['moves.ts', 'the disk space that the moves of retirement marks take'],
   salvage: ['salvage.ts', 'a new cluster from damaged stores, beside one from intact stores'],
   store: ['store.ts', 'one store alone: saves, loads, memory and disk'],
@@ -22,7 +21,7 @@ const BENCHMARKS: Record<string, readonly [file: string, description: string]> =
 
 const MORE = `
 Run "npm run build" first. Each benchmark has its own help:
-  npm run bench -- service --help`;
+  npm run bench -- interfaces --help`;
 
 const program = new Command('npm run bench --')
   .usage('<benchmark> [flags]')

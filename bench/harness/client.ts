@@ -55,7 +55,6 @@ export interface Load {
   readonly firstTry?: string;
   readonly timeline?: true;
   readonly library?: string;
-  readonly isWarm?: true;
 }
 
 /**

@@ -11,16 +11,7 @@ export function cpuSeconds(pids: readonly number[]): number {
 
 /** Reads the peak memory of a process, in bytes; 0 where the system does not say. */
 export function peakMemoryBytes(pid: number): number {
-  return statusBytes(pid, 'VmHWM');
-}
-
-/** Reads the present memory of a process, likewise. */
-export function memoryBytes(pid: number): number {
-  return statusBytes(pid, 'VmRSS');
-}
-
-function statusBytes(pid: number, field: string): number {
-  const [, kib] = new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(textOf(`/proc/${pid}/status`)) ?? [];
+  const [, kib] = /^VmHWM:\s+(\d+) kB$/m.exec(textOf(`/proc/${pid}/status`)) ?? [];
   return Number(kib ?? 0) * KIB_BYTES;
 }
 

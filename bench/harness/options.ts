@@ -66,7 +66,7 @@ export function commonOptions(results: string, full: Partial<Extent> = {}): Opti
     new Option(
       '--seconds <n>',
       `how long each turn is measured, after ${warmupSeconds} s that do not count (default: ${seconds})`,
-    ).argParser(number),
+    ).argParser(secondsOf),
     new Option('--rounds <n>', `how often each system has its turn (default: ${rounds})`).argParser(one),
     new Option('--quick', 'one short round, which shows only that all works').default(false),
     new Option('--nats-server <path>', 'which nats-server to start, for stele and for JetStream')
@@ -91,7 +91,7 @@ export function systemOptions(systems: readonly string[], parts: readonly string
     new Option(
       '--warm <seconds>',
       `how long a system gets each load before it is measured (default: ${WARM_SECONDS}; quick: none)`,
-    ).argParser(number),
+    ).argParser(secondsOf),
     new Option('--only <systems>', `some of ${systems.join(', ')}`).argParser(words(systems)).default(systems, 'all'),
     beforeOption(),
     etcdOption(),
@@ -148,7 +148,8 @@ export function one(text: string): number {
   return value;
 }
 
-function number(text: string): number {
+/** Parses a duration. */
+export function secondsOf(text: string): number {
   const value = Number(text);
   if (value > 0 && value < 3_600) return value;
   throw new InvalidArgumentError('It must be a number of seconds above 0.');

@@ -6,15 +6,10 @@ import { READS } from '../harness/prepare.ts';
 import type { Contender } from '../harness/systems/contender.ts';
 
 export const SYSTEMS = ['stele', 'before', 'jetstream-durable', 'etcd'] as const satisfies readonly SystemId[];
-/** The calls that the service awaits at once, and the time for its new process to warm up, unless the run is a quick one. */
-export const FULL = { inFlight: [1, 64, 1_024, 10_000], warmupSeconds: 2 };
-/** Stele with a cache that has every register that is read. */
-export const WARM = 'stele-warm';
-export const BURST = 100_000;
 export const ROUTE_IN_FLIGHT = 256;
-export const PLUGIN = 'stele-route';
-export const PLUGIN_BEFORE = 'before-route';
-export const BY_HAND = 'jetstream-route';
+const PLUGIN = 'stele-route';
+const PLUGIN_BEFORE = 'before-route';
+const BY_HAND = 'jetstream-route';
 const ROUTES: Record<string, Pick<Contender, 'id' | 'label' | 'note'>> = {
   stele: { id: PLUGIN, label: 'Fastify with the plugin', note: 'a route behind `fastifyIdempotency`' },
   before: { id: PLUGIN_BEFORE, label: 'Fastify with the earlier plugin', note: 'the same route on the earlier build' },
@@ -54,17 +49,6 @@ export function throughLibrary(
   const library = resolve(contender.id === 'before' ? before : stele, '../../index.js');
   const keys = Math.max(reads.keys, 4 * inFlightMax);
   return { ...contender, load: { ...contender.load, library }, reads: { ...reads, keys } };
-}
-
-/** The same servers, read by a service that has read everything before. */
-export function warmed(stele: Contender): Contender {
-  const note = 'reads of what this process has read before, from its cache';
-  return { ...stele, id: WARM, label: 'stele, read before', note, load: { ...stele.load, isWarm: true } };
-}
-
-/** The same servers, called by a service that makes all its calls at once. */
-export function atOnce(stele: Contender): Contender {
-  return { ...stele, load: { ...stele.load, count: BURST } };
 }
 
 /** The same servers, behind a Fastify route that takes idempotency keys. Only stele and durable JetStream have one. */

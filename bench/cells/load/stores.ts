@@ -4,6 +4,8 @@ import { createEtcdClient } from '../../harness/systems/etcd-library.ts';
 import type { Options } from '../../service/load/options.ts';
 import { PATIENCE_MS } from '../../service/load/store.ts';
 
+type Target = Pick<Options, 'servers' | 'library' | 'bucket'>;
+
 /** A number that changes, through the library of a system. */
 export interface Counter {
   get(): Promise<{ readonly version: number; readonly value: number | undefined }>;
@@ -24,7 +26,7 @@ const WRONG_REVISION = [10_071, 10_164];
 
 export const CONNECT = { stele: connectStele, jetstream: connectJetStream, etcd: connectEtcd };
 
-async function connectStele({ servers, library }: Options): Promise<Store> {
+async function connectStele({ servers, library }: Target): Promise<Store> {
   const url = pathToFileURL(library);
   const { createRegisters }: typeof import('../../../src/index.ts') = await import(url.href);
   const { Cell }: typeof import('../../../src/recipes/index.ts') = await import(new URL('recipes/index.js', url).href);
@@ -42,7 +44,7 @@ async function connectStele({ servers, library }: Options): Promise<Store> {
   return { open, close: () => connection.close() };
 }
 
-async function connectJetStream({ servers, bucket }: Options): Promise<Store> {
+async function connectJetStream({ servers, bucket }: Target): Promise<Store> {
   const connection = await connect({ servers });
   const kv = await connection.jetstream({ timeout: PATIENCE_MS }).views.kv(bucket);
   const ignoreConflict = (error: unknown): undefined => {
@@ -67,7 +69,7 @@ interface EtcdKv {
   txn(request: object): Promise<{ header: { revision: string }; succeeded: boolean }>;
 }
 
-async function connectEtcd({ servers }: Options): Promise<Store> {
+async function connectEtcd({ servers }: Target): Promise<Store> {
   const etcd = await createEtcdClient({
     hosts: servers.map((server) => `http://${server}`),
     defaultCallOptions: () => ({ deadline: Date.now() + PATIENCE_MS }),

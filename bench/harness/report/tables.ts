@@ -1,6 +1,6 @@
 import type { Operation } from '../client.ts';
 import { median } from '../median.ts';
-import type { Cell, Turn } from '../turns.ts';
+import type { Cell } from '../turns.ts';
 import { cellOf, middleOf, ratioOf } from './figures.ts';
 import { figure, table, times } from './markdown.ts';
 import type { Figures, Row } from './peers-report.ts';
@@ -30,19 +30,11 @@ export const operationTable = tableOf((cell) => {
 
 const MICROSECONDS_PER_SECOND = 1_000_000;
 
-/** Shows the processor time for a request, in microseconds. `cores` says how much of the processor was used in a turn. */
-function processorTableOf(cores: (turn: Turn) => number) {
-  return tableOf(({ turns }) => {
-    if (turns.length === 0) return '';
-    return figure(median(turns.map((turn) => (cores(turn) / turn.figure.perSecond) * MICROSECONDS_PER_SECOND)));
-  });
-}
-
-/** That of all processes of the system, without the client. */
-export const processorTable = processorTableOf(({ systemCores }) => systemCores);
-
-/** That of the client alone. */
-export const clientTable = processorTableOf(({ figure: { clientCpu } }) => clientCpu);
+/** Shows the processor time for a request, in microseconds: that of all processes of the system, without the client. */
+export const processorTable = tableOf(({ turns }) => {
+  if (turns.length === 0) return '';
+  return figure(median(turns.map((turn) => (turn.systemCores / turn.figure.perSecond) * MICROSECONDS_PER_SECOND)));
+});
 
 /** Divides one contender's figures by another's, for each number in flight. */
 export function ratios(

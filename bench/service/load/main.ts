@@ -10,8 +10,6 @@ import { measureService } from './service-time.ts';
 import { connectStele } from './stele.ts';
 
 const MS_PER_SECOND = 1_000;
-/** How many calls read the keys before those that are measured. */
-const FIRST_IN_FLIGHT = 256;
 /** Reads jump about among the keys that exist: a prime, so that they meet every key before they come back to one. */
 const READ_STRIDE = 7_919;
 const CONNECT = {
@@ -24,7 +22,7 @@ const CONNECT = {
 };
 
 const options = parseOptions();
-const { prefix, inFlight, count, isWarm } = options;
+const { prefix, inFlight, count } = options;
 const store = await CONNECT[options.system](options);
 const toRead = options.operation === 'read' ? options.keys : 0;
 const keys = Array.from({ length: toRead }, (_, n) => keyOf((n * READ_STRIDE) % toRead));
@@ -50,7 +48,6 @@ const stretch = {
 };
 const operation = operations[options.operation];
 try {
-  if (isWarm) await measure({ ...stretch, inFlight: FIRST_IN_FLIGHT, count: keys.length }, operation);
   const measuring =
     store.pid === undefined ? measure(stretch, operation) : measureService(store.pid, stretch, operation);
   console.log(JSON.stringify(figureOf(await measuring)));

@@ -17,7 +17,6 @@ export interface Options {
   readonly valueBytes: number;
   readonly bucket: string;
   readonly library: string;
-  readonly isWarm?: string;
 }
 
 /** Reads the options that `drive` gives. Those of the other load client that mean nothing here are passed over. */
@@ -37,7 +36,6 @@ export function parseOptions(): Options {
     .option('--value-bytes <n>', 'the size of a value', Number, 64)
     .option('--bucket <name>', 'jetstream: the KV bucket', 'bench')
     .option('--library <index.js>', 'stele: the build of the library to call')
-    .option('--is-warm <true>', 'stele: read each key once before anything is measured, and keep them all')
     .allowUnknownOption()
     .allowExcessArguments()
     .parse()

@@ -2,15 +2,13 @@ import { pathToFileURL } from 'node:url';
 import { connect } from 'nats';
 import { type Connect, PATIENCE_MS } from './store.ts';
 
-/** Holds every key that is read. */
-const WARM_BYTES = 268_435_456;
 /** Holds two or three keys, so that each is forgotten long before it is read again. */
 const COLD_BYTES = 1_024;
 
-export const connectStele: Connect = async ({ servers, library, operation, isWarm }) => {
+export const connectStele: Connect = async ({ servers, library, operation }) => {
   const { createRegisters } = (await import(pathToFileURL(library).href)) as typeof import('../../../src/index.ts');
   const connection = await connect({ servers });
-  const cache = operation === 'read' ? { cacheBytesMax: isWarm ? WARM_BYTES : COLD_BYTES } : {};
+  const cache = operation === 'read' ? { cacheBytesMax: COLD_BYTES } : {};
   const registers = createRegisters(connection, { timeoutMs: PATIENCE_MS, ...cache });
   return {
     create: async (name, value) => {

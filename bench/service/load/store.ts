@@ -11,9 +11,7 @@ export interface Store {
   close(): unknown;
 }
 
-export type Connect = (
-  options: Pick<Options, 'servers' | 'library' | 'bucket' | 'operation' | 'isWarm'>,
-) => Promise<Store>;
+export type Connect = (options: Pick<Options, 'servers' | 'library' | 'bucket' | 'operation'>) => Promise<Store>;
 
 /** How long a call may take. It is the same for all: a call that takes long is slow, and not wrong. */
 export const PATIENCE_MS = 60_000;
