@@ -9,7 +9,7 @@ import { type NamedRow, ROWS, rowsOf } from './catalog.ts';
 import { sweepMarkdown } from './report.ts';
 import { sweepRows } from './sweep.ts';
 
-const FULL = { seconds: 0.3, rounds: 3, warmSeconds: 8 };
+const FULL = { seconds: 0.25, rounds: 3, warmSeconds: 8 };
 const QUICK = { seconds: 0.1, rounds: 1, warmSeconds: 0.8 };
 /** The time to end the servers and to print, after the last turn. */
 const ENDING_MS = 15_000;

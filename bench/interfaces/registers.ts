@@ -1,6 +1,6 @@
 import { equal, ok } from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { KV } from 'nats';
+import type { JetStreamSubscription, KV } from 'nats';
 import type { Registers } from '../../src/index.ts';
 import { freshPrefix } from '../harness/prepare.ts';
 import type { Rig } from './rig.ts';
@@ -69,6 +69,8 @@ export async function watchKv(kv: KV, key: string): Promise<AsyncIterable<{ name
       for await (const entry of watch) yield { name: entry.key, value: entry.string() };
     } finally {
       watch.stop();
+      // nats.js leaves the consumer to expire. Old ones would slow down later writes, and a stream takes only so many.
+      (watch as unknown as { _data: JetStreamSubscription })._data.destroy().catch(() => undefined);
     }
   })();
 }

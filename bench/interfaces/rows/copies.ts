@@ -1,4 +1,4 @@
-import { equal } from 'node:assert/strict';
+import { equal, ok } from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { drive } from '../../harness/client.ts';
@@ -10,8 +10,6 @@ import { restoreSnapshot, takeSnapshot } from '../snapshots.ts';
 import { afterStart, command, linesOf, node } from './commands.ts';
 
 /* The commands that copy registers into and out of a cluster. */
-
-const STORE = [4_000, 'registers'] as const;
 
 const freshPath = ({ site }: Rig) => join(site.directory, freshPrefix());
 
@@ -31,7 +29,7 @@ async function bucketOf({ site, setup, jetStream, kvConnection }: Rig, count: nu
   return `KV_${bucket}`;
 }
 
-async function backUp(rig: Rig, member: string): Promise<{ file: string; registers: number }> {
+async function backUp(rig: Rig, member: string): Promise<{ file: string; states: number }> {
   const file = freshPath(rig);
   return { ...JSON.parse(await command(rig, 'backup', '--json', '--member', member, file)), file };
 }
@@ -60,10 +58,11 @@ export const COPIES: Record<string, Row> = {
     baseline: afterStart(KV_REPLAY),
   },
   backup: {
-    input: STORE,
+    input: [4_000, 'registers'],
     async stele(rig, count) {
       const own = await clusterOf(rig, count);
-      return oneByOne(async () => equal((await backUp(own, 'n1')).registers, count));
+      // A journal can have several states of a register.
+      return oneByOne(async () => ok((await backUp(own, 'n1')).states >= count));
     },
     baseline: afterStart([
       'a snapshot of the bucket',
@@ -76,7 +75,7 @@ export const COPIES: Record<string, Row> = {
     ]),
   },
   restore: {
-    input: STORE,
+    input: [2_000, 'registers'],
     async stele(rig, count) {
       const own = await clusterOf(rig, count);
       const files = [(await backUp(own, 'n1')).file, (await backUp(own, 'n2')).file];

@@ -12,7 +12,6 @@ import {
   receiveAll,
   receiving,
   textOf,
-  watchKv,
   writeAll,
 } from '../registers.ts';
 import { concurrently, inParts, oneByOne, type Row } from '../row.ts';
@@ -104,17 +103,7 @@ export const LIBRARY: Record<string, Row> = {
         const waits = set.names.map(async (name) => equal((await other.waitFor(name)).value, textOf(name)));
         await Promise.all([...waits, writeAll(registers, set)]);
       }),
-    baseline: [
-      'KV creates and a watch of each',
-      ({ kv, otherKv }, count) =>
-        oneByOne(async () => {
-          const set = freshNames(count);
-          const waits = set.names.map(async (name) =>
-            receiveAll(await watchKv(otherKv, name), { ...set, names: [name] }),
-          );
-          await Promise.all([...waits, createAll(kv, set)]);
-        }),
-    ],
+    baseline: KV_CREATES_WATCHED,
   },
   retire: {
     input: [200, 'registers'],
