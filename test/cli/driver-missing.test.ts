@@ -74,7 +74,7 @@ test.each([
   expect(driverOf(project)).toMatch(words);
   const data = join(project, 'n1');
   expect(stele(project, 'init', '--id', 'n1', '--members', 'n1', '--data', data)).toMatchObject({ status: 0 });
-  expect(stele(project, 'verify', '--data', data)).toMatchObject({ status: 0 });
+  expect(stele(project, 'verify', data)).toMatchObject({ status: 0 });
 });
 
 describe.each([

@@ -21,6 +21,8 @@ const { createSchema, createYoga } = createRequire(import.meta.url)('graphql-yog
 const yoga = createYoga({
   graphqlEndpoint: '/pay',
   cors: false,
+  // A random id would differ between the runs that are compared.
+  requestId: false,
   schema: createSchema({
     typeDefs: 'type Query { none: String } type Mutation { pay: String }',
     resolvers: { Mutation: { pay: (_root: unknown, _args: unknown, { work }: { work: Work }) => work() } },
