@@ -3,6 +3,7 @@ import type { TryTime } from '../../src/client/requests/attempt.ts';
 import { type Attempt, inDoubt, NO_ANSWER, notStarted, refusedWith } from '../../src/client/requests/attempt.ts';
 import { settleWrite } from '../../src/client/requests/settle-write.ts';
 import { RetiredError } from '../../src/index.ts';
+import { problemOf } from '../../src/node/nats/service/problems.ts';
 
 const WON: Attempt = {
   type: 'answered',
@@ -106,4 +107,11 @@ test('a write that is known to have won does not become unknown by a retirement'
   await call(UNKNOWN);
   await call(WON);
   expect(await call(RETIRED)).toEqual(new RetiredError('a'));
+});
+
+test('the error of an unknown write gives the cause that the member named, and its advice once', async () => {
+  const sentence = problemOf({ outcome: 'unknown' }, opId)?.error ?? '';
+  expect(await call(inDoubt(sentence, true))).toMatchObject({
+    message: `The outcome of the write of register a is unknown: No majority of the members answered in time. It may or may not take effect. Write the same value again with { opId: "${opId}" } to settle it.`,
+  });
 });

@@ -105,10 +105,13 @@ function keyOf({ name, opId }: Write, realm: string): string {
   return `${realm} ${name} ${opId}`;
 }
 
+/** The end of a member's sentence, which tells clients without this library what the error below does. */
+const ADVICE_OF_MEMBER = /, so the write may or may not take effect\..*/;
+
 function unknownOutcome({ name, opId }: Write, reason: string, cause: unknown): UnknownOutcomeError {
   return new UnknownOutcomeError(
     opId,
-    `The outcome of the write of register ${name} is unknown: ${reason} It may or may not take effect. Write the same value again with { opId: ${JSON.stringify(opId)} } to settle it.`,
+    `The outcome of the write of register ${name} is unknown: ${reason.replace(ADVICE_OF_MEMBER, '.')} It may or may not take effect. Write the same value again with { opId: ${JSON.stringify(opId)} } to settle it.`,
     cause,
   );
 }
