@@ -1,4 +1,4 @@
-import type { Action, RecordedEvent, RecordingHeader } from './recording.ts';
+import type { Action, Answer, RecordedEvent, RecordingHeader } from './recording.ts';
 
 export type { Action } from './recording.ts';
 
@@ -9,11 +9,13 @@ export interface Source {
   readonly events: readonly RecordedEvent[];
   /** Calls the listener whenever there are more events, or other actions. @returns a function that ends it. */
   onMore(listener: () => void): () => void;
-  /** What the reader may do now. The app shows those that make sense for a member's stage. */
-  readonly actions: readonly Action[];
+  /** What the reader may do now. */
+  readonly actions: readonly Action['type'][];
+  /** The time of day of the last news from a cluster whose server no longer answers. */
+  readonly lostSince?: Date | undefined;
   /**
    * Does it. A simulated source forks at `atMs`; a live one acts on the cluster now.
-   * Rejects with a sentence for the reader.
+   * Resolves with the answer of a running cluster to a write or a read. Rejects with a sentence for the reader.
    */
-  act(action: Action, atMs: number): Promise<void>;
+  act(action: Action, atMs: number): Promise<Answer | undefined>;
 }

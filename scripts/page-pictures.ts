@@ -58,7 +58,6 @@ async function play(browser: Browser, url: string): Promise<void> {
   await page.goto(url);
   await page.getByText('3 of 3 members serve').waitFor();
   await write(page, 'seats.14C', 'alice');
-  await page.locator('[data-member=n1]').click();
   await page.getByRole('button', { name: 'Kill n1' }).click();
   await page
     .getByText(/^n2 takes the writes, in/)

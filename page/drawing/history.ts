@@ -1,3 +1,5 @@
+import { NO_EPOCH } from '../../src/protocol/epochs.ts';
+import { registerOfEpoch } from '../../src/protocol/register.ts';
 import type { RecordedEvent, RecordedMessage } from '../recording.ts';
 
 /** A message, and what became of it. */
@@ -26,11 +28,18 @@ const known = new WeakMap<readonly RecordedEvent[], { readonly length: number; r
 export function historyOf(events: readonly RecordedEvent[]): History {
   const earlier = known.get(events);
   if (earlier?.length === events.length) return earlier.history;
-  const sorted = [...events].sort((a, b) => a.atMs - b.atMs);
+  const sorted = withoutSentinels(events).sort((a, b) => a.atMs - b.atMs);
   const startMs = sorted[0]?.atMs ?? 0;
   const history = { events: sorted, flights: flightsIn(sorted), startMs, endMs: sorted.at(-1)?.atMs ?? 0 };
   known.set(events, { length: events.length, history });
   return history;
+}
+
+/** Leaves out the queries with which a member only tests whether the others still answer: see `sentinels.ts`. */
+function withoutSentinels(events: readonly RecordedEvent[]): RecordedEvent[] {
+  const sentinel = registerOfEpoch(NO_EPOCH);
+  const ids = new Set(events.flatMap((one) => (one.type === 'sent' && registerOf(one) === sentinel ? one.id : [])));
+  return events.filter((event) => !('id' in event && ids.has(event.id)));
 }
 
 function flightsIn(events: readonly RecordedEvent[]): Flight[] {

@@ -60,8 +60,8 @@ function orderedMessage(flight: Flight, rows: ReadonlyMap<number, number>): Orde
 }
 
 function savedText({ promised, accepted, decided }: RecordedRegister): string {
-  if (accepted === null) return `saves its promise ${promised}`;
-  return decided ? 'saves that it is chosen' : `saves ${accepted.value}`;
+  if (decided) return 'knows: decided';
+  return accepted?.ballot === promised ? `accepts ${accepted.value}` : `promises ${promised}`;
 }
 
 function markOf(event: RecordedEvent, register: string | undefined): Omit<OrderedMark, 'row'> | undefined {
@@ -72,10 +72,11 @@ function markOf(event: RecordedEvent, register: string | undefined): Omit<Ordere
       return { member: event.member, text: savedText(saved), event };
     }
     case 'learned':
-      return event.register === register ? { member: event.member, text: 'knows it is chosen', event } : undefined;
+    case 'found':
+      return event.register === register ? { member: event.member, text: 'knows: decided', event } : undefined;
     case 'called':
-      if (event.register !== register) return undefined;
-      return { member: event.member, text: `${event.client} ${event.operation}s ${event.value ?? ''}`, event };
+      if (event.register !== register || event.member === undefined) return undefined;
+      return { member: event.member, text: `${event.operation} ${event.value ?? ''}`, event };
     default:
       return undefined;
   }

@@ -1,56 +1,57 @@
+import { majority } from '../../src/protocol/quorum.ts';
 import type { MemberCounts, MemberStage, RecordedEvent, RecordedRegister } from '../recording.ts';
+import { type Request, Requests } from './requests.ts';
 
-/** A member in the picture. */
-export interface DrawnMember {
+/** What a member has said of itself. */
+interface KnownMember {
   readonly id: string;
-  readonly stage: MemberStage;
-  readonly reason: string | undefined;
-  readonly takesWrites: boolean;
+  stage: MemberStage;
+  reason: string | undefined;
+  lacksQuorum: boolean;
+  takesWrites: boolean;
   /** Whether the writes that it takes need one round trip. Undefined if the recording does not say. */
-  readonly oneRoundTrip?: boolean | undefined;
-  /** Whether it votes in the present epoch. */
-  readonly votes: boolean;
+  oneRoundTrip?: boolean | undefined;
   /** What it has on its disk for the selected register. */
-  readonly held: RecordedRegister | undefined;
-  /** When that was saved last. */
-  readonly savedMs: number | undefined;
+  held: RecordedRegister | undefined;
 }
 
-/** A client that asked for the selected register. */
-export interface DrawnCall {
-  readonly id: string;
-  readonly client: string;
-  readonly member: string;
-  readonly operation: 'write' | 'read';
-  readonly value: string | undefined;
-  readonly outcome: string | undefined;
-  /** The value that it was answered with. */
-  readonly answer: string | undefined;
+/** A member in the picture. */
+export interface DrawnMember extends Readonly<KnownMember> {
+  /** Whether it votes in the present epoch. */
+  readonly votes: boolean;
+  readonly isCutOff: boolean;
+  /** Its stage, or what keeps it from serving although it runs. */
+  readonly condition: MemberStage | 'cut off' | 'no majority';
 }
 
 /** What the events up to a moment add up to. */
 export interface Picture {
   readonly epoch: number;
   readonly members: readonly DrawnMember[];
-  readonly calls: readonly DrawnCall[];
-  readonly cut: readonly [readonly string[], readonly string[]] | undefined;
-  /** What was chosen for the selected register. */
-  readonly chosen: { readonly ballot: string; readonly value: string } | undefined;
+  /** The numbers of members with a vote, and of those that serve and are not cut off. */
+  readonly voters: number;
+  readonly serving: number;
+  /** Undefined while all members are silent. */
+  readonly hasMajority: boolean | undefined;
+  /** The requests for the selected register. */
+  readonly calls: readonly Request[];
+  /** The value of the selected register, if it is decided. */
+  readonly decided: string | undefined;
   readonly violation: { readonly property: string; readonly detail: string } | undefined;
   readonly counts: Readonly<Record<string, MemberCounts>>;
 }
 
-type Changing<T> = { -readonly [Key in keyof T]: T[Key] };
+const STOPPED: readonly MemberStage[] = ['down', 'paused', 'failed'];
 
 /** What the events so far add up to. */
 export class Sum {
   readonly #register: string | undefined;
   #voters: readonly string[];
   #epoch = 0;
-  readonly #members = new Map<string, Changing<DrawnMember>>();
-  readonly #calls = new Map<string, Changing<DrawnCall>>();
-  #cut: Picture['cut'];
-  #chosen: Picture['chosen'];
+  readonly #members = new Map<string, KnownMember>();
+  readonly #requests = new Requests();
+  #cutOff: readonly string[] = [];
+  #chosen: string | undefined;
   #violation: Picture['violation'];
   #counts: Picture['counts'] = {};
 
@@ -61,33 +62,43 @@ export class Sum {
   }
 
   drawn(): Picture {
-    const isShown = ({ id, stage }: DrawnMember) => this.#voters.includes(id) || stage !== 'down';
-    const members = [...this.#members.values()].filter(isShown);
+    const all = [...this.#members.values()];
+    const voters = all.filter(({ id }) => this.#voters.includes(id));
+    const serving = voters.filter(({ id, stage }) => stage === 'serving' && !this.#cutOff.includes(id));
+    const hasMajority = serving.filter(({ lacksQuorum }) => !lacksQuorum).length >= majority(voters.length);
+    const shown = all.filter((member) => voters.includes(member) || !['down', 'silent'].includes(member.stage));
+    const calls = this.#requests.all;
     return {
       epoch: this.#epoch,
-      members: members.map((member) => ({ ...member, votes: this.#voters.includes(member.id) })),
-      calls: [...this.#calls.values()],
-      cut: this.#cut,
-      chosen: this.#chosen,
+      members: shown.map((member) => this.#drawnMember(member, hasMajority)),
+      voters: voters.length,
+      serving: serving.length,
+      hasMajority: voters.every(({ stage }) => stage === 'silent') ? undefined : hasMajority,
+      calls,
+      // A register may have been decided while nobody watched. Then only a store or an answer shows it.
+      decided:
+        this.#chosen ??
+        all.find(({ held }) => held?.decided)?.held?.accepted?.value ??
+        calls.find(({ answer }) => answer !== undefined)?.answer,
       violation: this.#violation,
       counts: this.#counts,
     };
   }
 
   take(event: RecordedEvent): void {
+    if (event.type !== 'called' || event.register === this.#register) this.#requests.take(event);
     switch (event.type) {
       case 'saved':
       case 'learned':
+      case 'found':
         this.#store(event);
         return;
-      case 'called':
-      case 'returned':
-        this.#call(event);
+      case 'state': {
+        const { member, state: stage, reason, lacksQuorum = false } = event;
+        Object.assign(this.#member(member), { stage, reason, lacksQuorum });
+        if (stage === 'down') this.#member(member).takesWrites = false;
         return;
-      case 'state':
-        Object.assign(this.#member(event.member), { stage: event.state, reason: event.reason });
-        if (event.state === 'down') this.#member(event.member).takesWrites = false;
-        return;
+      }
       case 'charge':
         this.#member(event.member).takesWrites = event.takesWrites;
         this.#member(event.member).oneRoundTrip = event.oneRoundTrip;
@@ -98,13 +109,13 @@ export class Sum {
         for (const id of event.members) this.#member(id);
         return;
       case 'cut':
-        this.#cut = event.between;
+        [this.#cutOff] = event.between;
         return;
       case 'healed':
-        this.#cut = undefined;
+        this.#cutOff = [];
         return;
       case 'chosen':
-        if (event.register === this.#register) this.#chosen ??= { ballot: event.ballot, value: event.value };
+        if (event.register === this.#register) this.#chosen ??= event.value;
         return;
       case 'violated':
         this.#violation ??= { property: event.property, detail: event.detail };
@@ -114,32 +125,33 @@ export class Sum {
     }
   }
 
-  #store(event: Extract<RecordedEvent, { type: 'saved' | 'learned' }>): void {
+  #drawnMember(member: KnownMember, hasMajority: boolean): DrawnMember {
+    const { id, stage, lacksQuorum, takesWrites } = member;
+    const votes = this.#voters.includes(id);
+    const isCutOff = this.#cutOff.includes(id);
+    let condition: DrawnMember['condition'] = stage;
+    if (isCutOff && !STOPPED.includes(stage)) condition = 'cut off';
+    else if (stage === 'serving' && votes && (lacksQuorum || !hasMajority)) condition = 'no majority';
+    return { ...member, votes, isCutOff, condition, takesWrites: takesWrites && condition === 'serving' };
+  }
+
+  #store(event: Extract<RecordedEvent, { type: 'saved' | 'learned' | 'found' }>): void {
     const member = this.#member(event.member);
-    if (event.type === 'learned') {
-      if (event.register === this.#register && member.held) member.held = { ...member.held, decided: true };
+    if (event.type === 'saved') {
+      member.held = event.registers.find((one) => one.register === this.#register) ?? member.held;
       return;
     }
-    const held = event.registers.find((one) => one.register === this.#register);
-    if (held !== undefined) Object.assign(member, { held, savedMs: event.atMs });
-  }
-
-  #call(event: Extract<RecordedEvent, { type: 'called' | 'returned' }>): void {
-    if (event.type === 'called') {
-      if (event.register !== this.#register) return;
-      const { id, client, member, operation, value } = event;
-      this.#calls.set(id, { id, client, member, operation, value, outcome: undefined, answer: undefined });
-      return;
+    if (event.register !== this.#register) return;
+    if (event.type === 'learned') member.held &&= { ...member.held, decided: true };
+    else {
+      const { register, ballot, value } = event;
+      member.held = { register, promised: null, accepted: { ballot, value }, decided: true };
     }
-    const call = this.#calls.get(event.id);
-    if (call !== undefined) Object.assign(call, { outcome: event.outcome, answer: event.value });
   }
 
-  #member(id: string): Changing<DrawnMember> {
-    const known = this.#members.get(id);
-    if (known !== undefined) return known;
-    const fresh = { id, stage: 'joining' as const, reason: undefined, takesWrites: false, votes: false };
-    const member = { ...fresh, held: undefined, savedMs: undefined };
+  #member(id: string): KnownMember {
+    const fresh = { id, stage: 'silent', reason: undefined, lacksQuorum: false, takesWrites: false } as const;
+    const member = this.#members.get(id) ?? { ...fresh, held: undefined };
     this.#members.set(id, member);
     return member;
   }

@@ -14,39 +14,57 @@ export interface Told {
   readonly event: RecordedEvent;
 }
 
+type Called = Extract<RecordedEvent, { type: 'called' }>;
 type Sent = Extract<RecordedEvent, { type: 'sent' }>;
 
 const tellings = new WeakMap<History, readonly Told[]>();
 
 /** Tells a recording in sentences. One message to several members is one sentence. */
 export function tellingOf(history: History): readonly Told[] {
-  const known = tellings.get(history);
-  if (known !== undefined) return known;
-  const told: Told[] = [];
-  const broadcasts = new Map<string, number>();
-  for (const event of history.events) {
-    if (event.type !== 'sent') {
-      const sentence = tell(event);
-      if (sentence !== undefined) told.push(sentence);
-      continue;
-    }
-    const { from, message } = event;
-    const key = JSON.stringify([event.atMs, from, message.type, message.register, message.ballot, message.value]);
-    const at = broadcasts.get(key);
-    const earlier = at === undefined ? undefined : told[at];
-    const to = [...(earlier?.members.slice(1) ?? []), event.to];
-    const sentence = tellSent(event, to);
-    if (at === undefined) broadcasts.set(key, told.push(sentence) - 1);
-    else told[at] = sentence;
-  }
+  const told = tellings.get(history) ?? tellAll(history.events);
   tellings.set(history, told);
   return told;
+}
+
+function tellAll(events: readonly RecordedEvent[]): Told[] {
+  const calls = new Map(events.flatMap((event) => (event.type === 'called' ? [[event.id, event] as const] : [])));
+  const told = new Map<unknown, Told>();
+  for (const event of events) {
+    const key = keyOf(event);
+    let sentence: Told | undefined;
+    if (event.type === 'sent') sentence = tellSent(event, [...(told.get(key)?.members.slice(1) ?? []), event.to]);
+    else if (event.type === 'returned') sentence = tellReturned(event, calls.get(event.id));
+    else sentence = tell(event);
+    if (sentence !== undefined) told.set(key, sentence);
+  }
+  return [...told.values()];
+}
+
+/** Returns the same key for events that make one sentence: a message to several members, or the cuts of one moment. */
+function keyOf(event: RecordedEvent): unknown {
+  if (event.type === 'cut' || event.type === 'healed') return event.atMs;
+  if (event.type !== 'sent') return event;
+  const { atMs, from, message } = event;
+  return JSON.stringify([atMs, from, message.type, message.register, message.ballot, message.value]);
 }
 
 function tellSent(event: Sent, to: readonly string[]): Told {
   const { atMs, from, message } = event;
   const text = `${from} ${WORDS[message.type]?.(message, listed(to)) ?? `sends ${message.type} to ${listed(to)}`}`;
   return { atMs, text, members: [from, ...to], register: message.register, tone: 'plain', event };
+}
+
+function tellReturned(event: Extract<RecordedEvent, { type: 'returned' }>, call: Called | undefined): Told | undefined {
+  if (call?.member === undefined) return undefined;
+  const { atMs, outcome, value } = event;
+  const { client, member, operation, register } = call;
+  const has = value === undefined ? '' : `: ${register} has “${value}”`;
+  const text = `${sentenceCase(client)} gets “${outcome}” for the ${operation} at ${member}${has}`;
+  return { atMs, text, members: [member], register, tone: outcome === 'won' ? 'good' : 'plain', event };
+}
+
+function sentenceCase(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 /** Says whether a member takes the writes, and in how many round trips if that is known. */
@@ -68,25 +86,36 @@ type Sentence = (message: RecordedMessage, to: string) => string;
 const WORDS: Readonly<Record<string, Sentence>> = {
   open: ({ ballot, value }, to) =>
     ballot === '0'
-      ? `asks ${to} to accept “${value}”. It is the home, so round 0 needs no promises`
-      : `asks ${to} to accept “${value}”. A majority has promised round ${ballot} for all registers`,
-  opened: ({ value }, to) => `has “${value}” on its disk, and tells ${to}`,
-  prepare: ({ ballot }, to) => `asks ${to} to promise round ${ballot}`,
+      ? `asks ${to} to accept “${value}”. It is the home, so ballot 0 needs no promises`
+      : `asks ${to} to accept “${value}”. A majority has promised ballot ${ballot} for all registers`,
+  opened: ({ value }, to) => `has accepted “${value}”, and tells ${to}`,
+  prepare: ({ ballot }, to) => `sends prepare to ${to}, to get a promise for ballot ${ballot}`,
   promised: ({ ballot, value }, to) =>
     value === undefined
-      ? `promises ${ballot} to ${to}. It has accepted nothing so far`
-      : `promises ${ballot} to ${to}, and reports that it has accepted “${value}”`,
-  accept: ({ ballot, value }, to) => `asks ${to} to accept “${value}” in round ${ballot}`,
-  accepted: ({ ballot }, to) => `has accepted it in round ${ballot}, and tells ${to}`,
+      ? `promises ballot ${ballot} to ${to}. It has accepted nothing so far`
+      : `promises ballot ${ballot} to ${to}, and reports that it has accepted “${value}”`,
+  accept: ({ ballot, value }, to) => `asks ${to} to accept “${value}” at ballot ${ballot}`,
+  accepted: ({ ballot }, to) => `has accepted it at ballot ${ballot}, and tells ${to}`,
   rejected: ({ ballot, fields }, to) =>
-    `refuses round ${ballot} of ${to}: it has promised ${fields.promised ?? 'a higher one'}`,
+    `rejects ballot ${ballot} of ${to}: it has promised ${shortBallot(fields.promised)}, which is not lower`,
   retired: (_, to) => `tells ${to} that the name is retired: nobody can write or read it again`,
-  query: (_, to) => `asks ${to} what they hold`,
+  query: (_, to) => `sends a query to ${to}`,
   held: ({ value }, to) =>
-    value === undefined ? `holds nothing, and tells ${to}` : `holds “${value}”, and tells ${to}`,
-  decide: ({ value }, to) => `tells ${to} that “${value}” was chosen`,
-  decided: ({ value }, to) => `tells ${to} that “${value}” was chosen long ago`,
+    value === undefined
+      ? `answers the query of ${to}: it has accepted nothing`
+      : `answers the query of ${to}: it has accepted “${value}”`,
+  decide: ({ value }, to) => `tells ${to} that “${value}” is decided`,
+  decided: ({ value }, to) => `tells ${to} that “${value}” was decided earlier`,
+  pulled: ({ value }, to) => `sends “${value}” to ${to}, which has pulled it to catch up`,
+  seal: (_, to) => `asks ${to} to seal the epoch`,
+  sealed: (_, to) => `has sealed the epoch, and tells ${to}`,
+  refusal: (_, to) => `refuses to take ${to} for a member`,
 };
+
+/** Leaves out the incarnation, as all other ballots of the page do. */
+function shortBallot(ballot: unknown): string {
+  return String(ballot).split('/').slice(0, 2).join('/');
+}
 
 function tell(event: RecordedEvent): Told | undefined {
   const { atMs } = event;
@@ -97,40 +126,37 @@ function tell(event: RecordedEvent): Told | undefined {
   switch (event.type) {
     case 'called': {
       const { client, member, operation, value } = event;
+      // The member that gets a call of the page reports it too.
+      if (member === undefined) return undefined;
       const what = operation === 'write' ? `to write “${value}” to ${register}` : `to read ${register}`;
-      return as(`${client} asks ${member} ${what}`, [member]);
+      return as(`${sentenceCase(client)} asks ${member} ${what}`, [member]);
     }
-    case 'returned':
-      return as(
-        `The answer is ${event.outcome}${event.value === undefined ? '' : `: “${event.value}”`}`,
-        [],
-        event.outcome === 'won' ? 'good' : 'plain',
-      );
     case 'chosen':
-      return as(`A majority has “${event.value}”. ${register} has this value for ever`, [], 'good');
-    case 'state':
-      return as(
-        `${event.member} ${STAGES[event.state]}${event.reason === undefined ? '' : `: ${event.reason}`}`,
-        [event.member],
-        event.state === 'serving' ? 'plain' : 'bad',
-      );
+      return as(`A majority has accepted “${event.value}”, so ${register} is decided`, [], 'good');
+    case 'found':
+      return as(`The disk of ${event.member} has “${event.value}” for ${register}, as decided`, [event.member]);
+    case 'state': {
+      const { member, state, lacksQuorum } = event;
+      const what = lacksQuorum ? 'hears no majority' : STAGES[state];
+      const tone = state === 'serving' && !lacksQuorum ? 'plain' : 'bad';
+      return as(`${member} ${what}`, [member], tone);
+    }
     case 'charge':
       return as(`${event.member} ${leadershipText(event)}`, [event.member]);
-    case 'cut':
-      return as(
-        `No message passes between ${listed(event.between[0])} and ${listed(event.between[1])}`,
-        event.between.flat(),
-        'bad',
-      );
+    case 'cut': {
+      const [cutOff] = event.between;
+      return as(`${listed(cutOff)} ${cutOff.length === 1 ? 'is' : 'are'} cut off from the others`, cutOff, 'bad');
+    }
     case 'healed':
-      return as('Everybody hears everybody again', []);
+      return as('No member is cut off any more', []);
     case 'members':
       return as(
-        `Epoch ${event.epoch} begins: ${listed(event.members)} vote, and ${event.members[0]} is the home`,
+        `The members of epoch ${event.epoch} are ${listed(event.members)}, and ${event.members[0]} is the home`,
         event.members,
       );
     case 'violated':
-      return as(`Broken: ${event.property}. ${event.detail}`, [], 'bad');
+      return as(`A guarantee is broken: ${event.property}. ${event.detail}`, [], 'bad');
+    case 'returned':
     case 'lost':
     case 'received':
     case 'saved':
@@ -144,10 +170,11 @@ function tell(event: RecordedEvent): Told | undefined {
 const STAGES = {
   down: 'is down',
   paused: 'is paused: it neither hears nor speaks',
+  silent: 'is silent',
   joining: 'starts, and looks for the others',
   serving: 'serves',
   draining: 'leaves in order',
-  failed: 'has failed, and will not vote again',
+  failed: 'has failed, and takes no part any more. Its details say why',
 } as const;
 
 function listed(names: readonly string[]): string {

@@ -1,5 +1,6 @@
 import { trimmed } from '../../src/common/formats/recording.ts';
-import type { RecordedEvent, RecordingHeader } from '../recording.ts';
+import { historyOf } from '../drawing/history.ts';
+import type { Answer, RecordedEvent, RecordingHeader } from '../recording.ts';
 import type { Action, Source } from '../source.ts';
 import { TOKEN, WITH_TOKEN } from './access.ts';
 
@@ -30,11 +31,19 @@ export function openLive(): Promise<Source> {
   });
 }
 
+/** The server sends numbers every second. After this time without any, the connection counts as lost. */
+const SILENT_MS = 5_000;
+const ACTIONS: Source['actions'] = ['write', 'read', 'kill', 'restart', 'pause', 'resume', 'cut', 'heal'];
+
 class LiveSource implements Source {
   readonly header: RecordingHeader;
   readonly #mayAct: boolean;
   readonly #listeners = new Set<() => void>();
   #events: RecordedEvent[] = [];
+  #heard = new Date();
+  #silence: ReturnType<typeof setTimeout> | undefined;
+  /** The events while the connection is lost: they end with every member silent. */
+  #whileLost: readonly RecordedEvent[] | undefined;
 
   constructor(stream: EventSource, { header, mayAct, eventsMax }: Greeting) {
     this.header = header;
@@ -46,18 +55,25 @@ class LiveSource implements Source {
     stream.addEventListener('message', (message: MessageEvent<string>) => {
       this.#events.push(...(JSON.parse(message.data) as RecordedEvent[]));
       if (this.#events.length > eventsMax) this.#events = trimmed(this.#events, eventsMax * 0.8);
-      for (const listener of this.#listeners) listener();
+      this.#heard = new Date();
+      this.#whileLost = undefined;
+      clearTimeout(this.#silence);
+      this.#silence = setTimeout(() => this.#lose(), SILENT_MS);
+      this.#notify();
     });
+    stream.addEventListener('error', () => this.#lose());
   }
 
   get events(): readonly RecordedEvent[] {
-    return this.#events;
+    return this.#whileLost ?? this.#events;
   }
 
-  get actions(): readonly Action[] {
-    if (!this.#mayAct) return [];
-    const members = this.#events.findLast((event) => event.type === 'members')?.members ?? this.header.members;
-    return [{ type: 'write', label: 'Write' }, ...members.flatMap(actionsOn)];
+  get lostSince(): Date | undefined {
+    return this.#whileLost && this.#heard;
+  }
+
+  get actions(): Source['actions'] {
+    return this.#mayAct ? ACTIONS : [];
   }
 
   onMore(listener: () => void): () => void {
@@ -65,20 +81,25 @@ class LiveSource implements Source {
     return () => this.#listeners.delete(listener);
   }
 
-  async act(action: Action): Promise<void> {
+  async act(action: Action): Promise<Answer | undefined> {
     const headers = { 'content-type': 'application/json', ...WITH_TOKEN };
-    const answer = await fetch('act', { method: 'POST', headers, body: JSON.stringify(action) });
-    if (!answer.ok) throw new Error(await answer.text());
+    const reply = await fetch('act', { method: 'POST', headers, body: JSON.stringify(action) }).catch(() => {
+      throw new Error('“stele dev” did not answer, so the page cannot tell what became of this.');
+    });
+    if (!reply.ok) throw new Error(await reply.text());
+    return ((await reply.json()) as { answer?: Answer }).answer;
   }
-}
 
-function actionsOn(target: string): Action[] {
-  return [
-    { type: 'kill', label: `Kill ${target}`, target },
-    { type: 'restart', label: `Start ${target} again`, target },
-    { type: 'pause', label: `Pause ${target}`, target },
-    { type: 'resume', label: `Resume ${target}`, target },
-    { type: 'cut', label: `Cut ${target} off`, target },
-    { type: 'heal', label: `Connect ${target} again`, target },
-  ];
+  #lose(): void {
+    if (this.#whileLost !== undefined) return;
+    const atMs = historyOf(this.#events).endMs + 1;
+    const members = new Set(this.#events.flatMap((event) => (event.type === 'state' ? event.member : [])));
+    const silences = Array.from(members, (member) => ({ atMs, type: 'state', member, state: 'silent' }) as const);
+    this.#whileLost = [...this.#events, ...silences];
+    this.#notify();
+  }
+
+  #notify(): void {
+    for (const listener of this.#listeners) listener();
+  }
 }

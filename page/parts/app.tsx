@@ -1,10 +1,11 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
+import { summaryOf } from '../drawing/wording.ts';
 import { listenForKeys } from '../playing/keys.ts';
 import type { Player } from '../playing/player.ts';
 import { FIRST_RUN } from '../simulated/address.ts';
-import { hrefOf } from '../tour/href-of.ts';
-import { Actions, KillButtons, WriteForm } from './actions.tsx';
+import { CLUSTER_HREF, hrefOf } from '../tour/href-of.ts';
+import { Actions } from './actions.tsx';
 import { Calls } from './calls.tsx';
 import { Details } from './details.tsx';
 import { Earlier } from './earlier.tsx';
@@ -14,9 +15,11 @@ import { Latest } from './latest.tsx';
 import { Numbers } from './numbers.tsx';
 import { OrderPicture } from './order.tsx';
 import { Scene } from './scene.tsx';
+import { Terms } from './terms.tsx';
 import { Transport } from './transport.tsx';
 import { Verdict } from './verdict.tsx';
 import { view } from './view.ts';
+import { WriteForm } from './write-form.tsx';
 
 /** @param guide what explains the recording, above the picture. */
 export function App({ player, guide }: { readonly player: Player; readonly guide?: ComponentChildren }) {
@@ -40,13 +43,13 @@ export function App({ player, guide }: { readonly player: Player; readonly guide
             {notice.value}
           </p>
           <Actions player={player} />
-          {player.isLive && <KillButtons player={player} />}
-          {player.isLive && <Latest player={player} />}
           <Details player={player} />
+          {player.isLive && <Latest player={player} />}
           {player.isLive && <Earlier />}
           <Feed player={player} />
           <Numbers player={player} />
         </aside>
+        <Terms player={player} />
       </main>
       <Help source={player.source} />
     </>
@@ -55,17 +58,22 @@ export function App({ player, guide }: { readonly player: Player; readonly guide
 
 function Top({ player }: { readonly player: Player }) {
   const { picture, isHelpOpen } = view;
-  const { header } = player.source;
-  const { members } = player.frame.value;
-  const serving = members.filter(({ stage, votes }) => votes && stage === 'serving').length;
-  const voters = members.filter(({ votes }) => votes).length;
+  const lostSince = player.lostSince.value;
   return (
     <header class="top">
       <h1>stele</h1>
-      <p>
-        {header.source === 'live' ? 'A running cluster' : 'A simulated cluster'}: {serving} of {voters} members serve
-      </p>
+      {lostSince === undefined ? (
+        <p>
+          {player.isLive ? 'A running cluster' : 'A simulated cluster'}: {summaryOf(player.present.value)}
+        </p>
+      ) : (
+        <p role="alert">
+          The connection to stele is lost, since {lostSince.toLocaleTimeString()}. If you start it again, open the new
+          address that it prints.
+        </p>
+      )}
       {player.isLive && <a href={hrefOf(FIRST_RUN)}>Paxos, step by step</a>}
+      {!player.isLive && CLUSTER_HREF !== undefined && <a href={CLUSTER_HREF}>Back to the cluster</a>}
       <fieldset class="switch">
         <legend class="hidden">Picture</legend>
         {(['stones', 'order'] as const).map((one) => (

@@ -1,13 +1,15 @@
+import { useLayoutEffect } from 'preact/hooks';
+import { nameOf } from '../drawing/wording.ts';
 import type { Player } from '../playing/player.ts';
 import type { RecordedEvent } from '../recording.ts';
-import { Actions } from './actions.tsx';
 import { type Selected, view } from './view.ts';
 
 type Fields = readonly (readonly [name: string, value: unknown])[];
 
-/** Shows the true fields of what the reader clicked on, and what can be done to it. */
+/** Shows the true fields of what the reader clicked on. */
 export function Details({ player }: { readonly player: Player }) {
   const selected = view.selected.value;
+  useLayoutEffect(() => selected && returnFocusTo(document.activeElement), [selected]);
   if (selected === undefined) return null;
   const close = () => {
     view.selected.value = undefined;
@@ -22,7 +24,6 @@ export function Details({ player }: { readonly player: Player }) {
           </svg>
         </button>
       </header>
-      {selected.type === 'member' && <Actions player={player} target={selected.id} />}
       <dl>
         {fieldsOf(selected, player).map(([name, value]) => (
           <div key={name}>
@@ -35,25 +36,35 @@ export function Details({ player }: { readonly player: Player }) {
   );
 }
 
+/** Returns a function that gives the focus back to what opened the details, if it was inside them. */
+function returnFocusTo(opener: Element | null): () => void {
+  return () => {
+    const focused = document.activeElement;
+    if (focused === document.body || focused?.closest('.details')) (opener as HTMLElement | null)?.focus();
+  };
+}
+
 function titleOf(event: RecordedEvent): string {
-  return event.type === 'sent' ? `Message: ${event.message.type}` : `Event: ${event.type}`;
+  return event.type === 'sent'
+    ? `Message: ${nameOf(event.message)}`
+    : `Event: ${event.type === 'chosen' ? 'decided' : event.type}`;
 }
 
 function fieldsOf(selected: Selected, player: Player): Fields {
   if (selected.type === 'event') return fieldsOfEvent(selected.event);
   const member = player.frame.value.members.find(({ id }) => id === selected.id);
   if (member === undefined) return [['state', 'not a member at this moment']];
-  const { stage, reason, takesWrites, held } = member;
+  const { condition, reason, takesWrites, held } = member;
   const counts = player.frame.value.counts[selected.id];
   return [
-    ['state', reason === undefined ? stage : `${stage}: ${reason}`],
+    ['state', reason === undefined ? condition : `${condition}: ${reason}`],
     ['takes the writes', takesWrites ? 'yes' : 'no'],
     ['register', player.register.value ?? null],
     ['promised', held?.promised ?? null],
-    ['accepted', held?.accepted ? `${held.accepted.value} in round ${held.accepted.ballot}` : null],
-    ['knows it as chosen', held?.decided ? 'yes' : 'no'],
+    ['accepted', held?.accepted ? `${held.accepted.value} at ballot ${held.accepted.ballot}` : null],
+    ['knows it as decided', held?.decided ? 'yes' : 'no'],
     ...Object.entries(counts ?? {}).map(
-      ([name, count]) => [COUNTS[name] ?? name, count?.toLocaleString('en') ?? 'unknown'] as const,
+      ([name, count]) => [COUNTS[name] ?? name, count?.toLocaleString('en') ?? 'not known'] as const,
     ),
   ];
 }

@@ -6,7 +6,7 @@ export function Earlier() {
   if (registers.length === 0 && problem === undefined) return null;
   return (
     <section class="earlier" aria-labelledby="earlier-title">
-      <h2 id="earlier-title">Written before you opened this page</h2>
+      <h2 id="earlier-title">Written before this page was first opened</h2>
       <ul>
         {registers.map(({ register, value }) => (
           <li key={register}>

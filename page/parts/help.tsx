@@ -7,6 +7,7 @@ const KEYS = [
   ['← →', 'one event back or on'],
   ['[ ]', 'slower or faster'],
   ['L', 'go to the present, and follow it'],
+  ['Esc', 'close the details'],
   ['?', 'this help'],
 ] as const;
 
@@ -33,11 +34,11 @@ export function Help({ source }: { readonly source: Source }) {
       </header>
       <p>
         Each stone is a <b>member</b>, and shows what is on its disk for one register. A <b>dashed</b> value is
-        accepted. A <b>full</b> one is chosen, and the member knows it. Messages fly above: square ones ask, round ones
+        accepted. A <b>full</b> one is decided, and the member knows it. Messages fly above: square ones ask, round ones
         answer.
       </p>
       <p>
-        A value is <b>chosen</b> once a majority has accepted it in one round. Two majorities always share a member.
+        A value is <b>decided</b> once a majority has accepted it at one ballot. Two majorities always share a member.
         Whoever comes later asks a majority first, hears of the value from that member, and proposes the same one.
       </p>
       <dl class="keys">

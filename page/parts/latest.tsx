@@ -1,6 +1,6 @@
-import { pigmentsOf } from '../drawing/pigments.ts';
 import { type Request, requestsIn } from '../drawing/requests.ts';
 import type { Player } from '../playing/player.ts';
+import { RequestLine } from './request-line.tsx';
 
 const SHOWN_MAX = 4;
 
@@ -15,7 +15,10 @@ export function Latest({ player }: { readonly player: Player }) {
         {requests.map((request) => (
           <li key={request.id}>
             <button type="button" title="Show it from its beginning" onClick={() => show(player, request)}>
-              <Line request={request} player={player} />
+              <span class="what">
+                {request.operation} {request.register}
+              </span>{' '}
+              <RequestLine request={request} player={player} />
             </button>
           </li>
         ))}
@@ -28,18 +31,4 @@ function show(player: Player, request: Request): void {
   player.replay(request);
   // On a phone the picture is above the list, out of sight.
   document.querySelector('.verdict')?.scrollIntoView({ block: 'nearest' });
-}
-
-function Line({ request, player }: { readonly request: Request; readonly player: Player }) {
-  const { operation, register, value, outcome, answer = value } = request;
-  const pigment = pigmentsOf(player.history.value, register).get(answer ?? '') ?? 0;
-  return (
-    <>
-      <span class="what">
-        {operation} {register}
-      </span>{' '}
-      <b class={`pigment-${pigment}`}>{answer ?? ''}</b>{' '}
-      <span class={`outcome ${outcome ?? 'open'}`}>{outcome ?? 'waits…'}</span>
-    </>
-  );
 }

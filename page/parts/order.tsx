@@ -1,11 +1,15 @@
+import { useEffect, useRef } from 'preact/hooks';
 import { type Order, type OrderedMessage, orderOf } from '../drawing/order.ts';
 import { pigmentsOf } from '../drawing/pigments.ts';
+import { clipped, nameOf } from '../drawing/wording.ts';
 import { firstAfter } from '../playing/pace.ts';
 import type { Player } from '../playing/player.ts';
 import { view } from './view.ts';
 
 const ROW = 22;
-const TOP = 34;
+const TOP = 22;
+/** The mean width of a character of a label. */
+const CHARACTER_WIDTH = 6;
 
 /** Draws the messages of one register from top to bottom in the order in which they were sent and arrived. */
 export function OrderPicture({ player }: { readonly player: Player }) {
@@ -18,22 +22,28 @@ export function OrderPicture({ player }: { readonly player: Player }) {
   const xOf = (member: string) => ((members.indexOf(member) + 0.5) * width) / members.length;
   const now = firstAfter(order.moments, player.atMs.value);
   const height = TOP + (order.rows + 1) * ROW;
+  const box = useRef<HTMLElement>(null);
+  // Keeps the present row in the middle, without scrolling the page.
+  useEffect(() => {
+    const { current } = box;
+    current?.scrollTo({ top: ((TOP + now * ROW) * current.clientWidth) / width - current.clientHeight / 2 });
+  }, [now, register, width]);
   if (order.rows === 0) return <p class="empty">No message about a register yet.</p>;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, and so must be within reach of the keyboard.
-    <section class="order" aria-label={`The messages about ${register} in their order`} tabIndex={0}>
+    <section ref={box} class="order" aria-label={`The messages about ${register} in their order`} tabIndex={0}>
+      <div class="names">
+        {members.map((member) => (
+          <span key={member}>{member}</span>
+        ))}
+      </div>
       <svg
         viewBox={`0 0 ${width} ${height}`}
         role="img"
         aria-label={`${order.messages.length} messages between ${members.join(', ')}`}
       >
         {members.map((member) => (
-          <g key={member} class="lifeline">
-            <line x1={xOf(member)} x2={xOf(member)} y1={TOP - 8} y2={height} />
-            <text x={xOf(member)} y={18}>
-              {member}
-            </text>
-          </g>
+          <line key={member} x1={xOf(member)} x2={xOf(member)} y1={0} y2={height} />
         ))}
         <line class="now" x1={0} x2={width} y1={TOP + (now - 0.5) * ROW} y2={TOP + (now - 0.5) * ROW} />
         {order.messages.map((one) => (
@@ -45,7 +55,7 @@ export function OrderPicture({ player }: { readonly player: Player }) {
             isPast={one.sentRow < now}
           />
         ))}
-        <Marks order={order} xOf={xOf} now={now} />
+        <Marks order={order} xOf={xOf} now={now} width={width} />
       </svg>
     </section>
   );
@@ -83,23 +93,35 @@ function Line({ one, xOf, pigment, isPast }: LineProps) {
         </text>
       )}
       <text x={x1 + side * 10} y={y1 - 3} text-anchor={side > 0 ? 'start' : 'end'}>
-        {message.type}
+        {nameOf(message)}
       </text>
     </g>
   );
 }
 
-function Marks({ order, xOf, now }: { readonly order: Order; readonly xOf: LineProps['xOf']; readonly now: number }) {
+interface MarksProps extends Pick<LineProps, 'xOf'> {
+  readonly order: Order;
+  readonly now: number;
+  readonly width: number;
+}
+
+/** A label stands to the right of its mark, or to the left if it would leave the picture. */
+function Marks({ order, xOf, now, width }: MarksProps) {
   return (
     <>
-      {order.marks.map(({ member, row, text }) => (
-        <g key={`${member} ${row} ${text}`} class={`saved ${row < now ? '' : 'later'}`}>
-          <rect x={xOf(member) - 5} y={TOP + row * ROW - 5} width={10} height={10} />
-          <text x={xOf(member) + 10} y={TOP + row * ROW + 4}>
-            {text}
-          </text>
-        </g>
-      ))}
+      {order.marks.map(({ member, row, text }) => {
+        const x = xOf(member);
+        const label = clipped(text, width / 3.2 / CHARACTER_WIDTH);
+        const isLeft = x + 10 + label.length * CHARACTER_WIDTH > width;
+        return (
+          <g key={`${member} ${row} ${text}`} class={`saved ${row < now ? '' : 'later'}`}>
+            <rect x={x - 5} y={TOP + row * ROW - 5} width={10} height={10} />
+            <text x={isLeft ? x - 10 : x + 10} y={TOP + row * ROW + 4} text-anchor={isLeft ? 'end' : 'start'}>
+              {label}
+            </text>
+          </g>
+        );
+      })}
     </>
   );
 }

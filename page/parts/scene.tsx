@@ -7,12 +7,11 @@ import { view } from './view.ts';
 
 /** Draws the members and their messages at the moment that is shown. */
 export function Scene({ player }: { readonly player: Player }) {
-  const { members, flights, cut } = player.frame.value;
+  const { members, flights } = player.frame.value;
   const register = player.register.value;
   const geometry = geometryOf(members.length, view.isNarrow.value);
   const pigments = pigmentsOf(player.history.value, register);
   const places = new Map(members.map(({ id }, place) => [id, place]));
-  const cutOff = smaller(cut);
   const { width, height, groundY } = geometry;
   return (
     // biome-ignore lint/a11y/useSemanticElements: a fieldset cannot be drawn.
@@ -33,7 +32,6 @@ export function Scene({ player }: { readonly player: Player }) {
           member={member}
           place={place}
           geometry={geometry}
-          isCutOff={cutOff.includes(member.id)}
           pigment={pigments.get(member.held?.accepted?.value ?? '')}
         />
       ))}
@@ -42,14 +40,16 @@ export function Scene({ player }: { readonly player: Player }) {
         const { message } = flight;
         if (from === undefined || to === undefined || message.register !== register) return null;
         const arc = arcBetween(geometry, from, to, isAnswer(message.type));
-        return <Token key={flight.id} flight={flight} arc={arc} pigment={pigments.get(message.value ?? '')} />;
+        return (
+          <Token
+            key={flight.id}
+            flight={flight}
+            arc={arc}
+            sceneWidth={width}
+            pigment={pigments.get(message.value ?? '')}
+          />
+        );
       })}
     </svg>
   );
-}
-
-/** Names the members that a cut leaves with fewer others. */
-function smaller(cut: readonly [readonly string[], readonly string[]] | undefined): readonly string[] {
-  if (cut === undefined) return [];
-  return cut[0].length <= cut[1].length ? cut[0] : cut[1];
 }

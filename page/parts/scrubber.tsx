@@ -8,6 +8,20 @@ const STEPS = 10_000;
 type Mark = 'write' | 'chosen' | 'charge' | 'down' | 'violated';
 /** Later ones are painted over earlier ones. */
 const MARKS: readonly Mark[] = ['write', 'chosen', 'charge', 'down', 'violated'];
+const MEANINGS: Readonly<Record<Mark, string>> = {
+  write: 'a request',
+  chosen: 'decided',
+  charge: 'a member takes the writes',
+  down: 'a member fails',
+  violated: 'a guarantee breaks',
+};
+const HEIGHTS: Readonly<Record<Mark, string>> = {
+  write: 'v5',
+  chosen: 'v11',
+  charge: 'v16',
+  down: 'v24',
+  violated: 'v24',
+};
 
 /** A slider over the whole recording, painted with what happened. */
 export function Scrubber({ player }: { readonly player: Player }) {
@@ -18,23 +32,35 @@ export function Scrubber({ player }: { readonly player: Player }) {
     player.seek(scale.value.momentAt(Number(event.currentTarget.value) / STEPS));
   };
   return (
-    <div class="scrubber">
-      <svg viewBox={`0 0 ${CELLS} 24`} preserveAspectRatio="none" aria-hidden="true">
-        <rect class="past" width={place * CELLS} height={24} />
-        {MARKS.map((mark) => (
-          <path key={mark} class={`mark ${mark}`} d={marks.get(mark) ?? ''} />
+    <>
+      <div class="scrubber">
+        <svg viewBox={`0 0 ${CELLS} 24`} preserveAspectRatio="none" aria-hidden="true">
+          <rect class="past" width={place * CELLS} height={24} />
+          {MARKS.map((mark) => (
+            <path key={mark} class={`mark ${mark}`} d={marks.get(mark) ?? ''} />
+          ))}
+        </svg>
+        <input
+          type="range"
+          aria-label="Moment of the recording"
+          aria-valuetext={`${((atMs.value - history.value.startMs) / 1_000).toFixed(3)} seconds`}
+          min={0}
+          max={STEPS}
+          value={Math.round(place * STEPS)}
+          onInput={seek}
+        />
+      </div>
+      <ul class="legend" aria-label="The marks of the timeline">
+        {MARKS.filter((mark) => marks.has(mark)).map((mark) => (
+          <li key={mark}>
+            <svg viewBox="0 0 6 24" aria-hidden="true">
+              <path class={`mark ${mark}`} d={`M3 0${HEIGHTS[mark]}`} />
+            </svg>
+            {MEANINGS[mark]}
+          </li>
         ))}
-      </svg>
-      <input
-        type="range"
-        aria-label="Moment of the recording"
-        aria-valuetext={`${((atMs.value - history.value.startMs) / 1_000).toFixed(3)} seconds`}
-        min={0}
-        max={STEPS}
-        value={Math.round(place * STEPS)}
-        onInput={seek}
-      />
-    </div>
+      </ul>
+    </>
   );
 }
 
@@ -47,8 +73,7 @@ function marksOf(events: readonly RecordedEvent[], placeOf: (atMs: number) => nu
     const cell = Math.round(placeOf(event.atMs) * (CELLS - 1)) + 0.5;
     cells.set(mark, (cells.get(mark) ?? new Set()).add(cell));
   }
-  const heights: Record<Mark, string> = { write: 'v5', chosen: 'v11', charge: 'v16', down: 'v24', violated: 'v24' };
-  const draw = (mark: Mark, at: Set<number>) => [...at].map((cell) => `M${cell} 0${heights[mark]}`).join('');
+  const draw = (mark: Mark, at: Set<number>) => [...at].map((cell) => `M${cell} 0${HEIGHTS[mark]}`).join('');
   return new Map(Array.from(cells, ([mark, at]) => [mark, draw(mark, at)]));
 }
 
@@ -62,7 +87,7 @@ function markOf(event: RecordedEvent): Mark | undefined {
     case 'charge':
       return event.takesWrites ? 'charge' : undefined;
     case 'state':
-      return event.state === 'down' || event.state === 'failed' || event.state === 'paused' ? 'down' : undefined;
+      return ['down', 'failed', 'paused', 'silent'].includes(event.state) ? 'down' : undefined;
     case 'cut':
       return 'down';
     default:

@@ -1,5 +1,6 @@
 import type { DrawnFlight } from '../drawing/frame.ts';
 import { type Arc, pathOf, pointOn, TOKEN_HEIGHT } from '../drawing/geometry.ts';
+import { clipped, nameOf } from '../drawing/wording.ts';
 import { view } from './view.ts';
 
 const ANSWERS = ['promised', 'accepted', 'rejected', 'held', 'decided', 'opened', 'retired'];
@@ -11,11 +12,12 @@ export function isAnswer(type: string): boolean {
 interface TokenProps {
   readonly flight: DrawnFlight;
   readonly arc: Arc;
+  readonly sceneWidth: number;
   readonly pigment: number | undefined;
 }
 
 /** Draws a message on its way. Its word says what it is, and its form whether it asks or answers. */
-export function Token({ flight, arc, pigment }: TokenProps) {
+export function Token({ flight, arc, sceneWidth, pigment }: TokenProps) {
   const { message, fate, place, from, to } = flight;
   const { x, y } = pointOn(arc, view.isStill.value ? 0.5 : place);
   const text = wordsOf(flight);
@@ -33,12 +35,12 @@ export function Token({ flight, arc, pigment }: TokenProps) {
     <g
       class={`token ${kind} ${color} ${message.type} ${isLate ? 'burst' : ''} ${fate}`}
       role="button"
-      tabIndex={-1}
+      tabindex={-1}
       data-message={flight.id}
       onClick={select}
     >
       <path class="way" d={pathOf(arc)} />
-      <g transform={`translate(${x} ${y})`}>
+      <g transform={`translate(${Math.min(Math.max(x, width / 2), sceneWidth - width / 2)} ${y})`}>
         <rect x={-width / 2} y={-height / 2} width={width} height={height} rx={kind === 'answer' ? height / 2 : 3} />
         <text y={4.5}>{text}</text>
       </g>
@@ -46,10 +48,11 @@ export function Token({ flight, arc, pigment }: TokenProps) {
   );
 }
 
-function wordsOf({ message: { type, value, ballot }, fate, place }: DrawnFlight): string {
-  if (fate === 'lost' && place > 0.4) return '✕ lost';
-  const short = value !== undefined && value.length > 12 ? `${value.slice(0, 11)}…` : value;
+function wordsOf({ message, fate, place }: DrawnFlight): string {
+  const { value, ballot } = message;
+  const type = nameOf(message);
+  if (fate === 'lost' && place > 0.4) return '✕ dropped';
   if (type === 'rejected') return `✕ ${type}`;
-  if (short !== undefined) return `${type} ${short}`;
+  if (value !== undefined) return `${type} ${clipped(value, 12)}`;
   return ballot === undefined || ballot === '0' ? type : `${type} ${ballot}`;
 }

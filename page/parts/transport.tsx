@@ -6,7 +6,7 @@ export function Transport({ player }: { readonly player: Player }) {
   const { isPlaying, isFollowing, slowdown, atMs, spans, register } = player;
   const from = spans.value.find((span) => span.register === register.value)?.fromMs;
   const sinceMs = from === undefined ? undefined : atMs.value - from;
-  const isLive = isFollowing.value && isPlaying.value;
+  const isLive = isFollowing.value && isPlaying.value && player.secondsBehind.value === 0;
   const setSlowdown = (event: { currentTarget: HTMLInputElement }) => {
     slowdown.value = Math.round(10 ** Number(event.currentTarget.value));
   };
@@ -48,7 +48,7 @@ export function Transport({ player }: { readonly player: Player }) {
             onInput={setSlowdown}
           />
         </label>
-        {player.isLive && (
+        {player.isLive && player.lostSince.value === undefined && (
           <button type="button" class="live" aria-pressed={isLive} onClick={() => player.follow()}>
             {isLive ? '● Live' : '○ Go live'}
           </button>

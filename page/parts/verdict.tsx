@@ -1,12 +1,13 @@
-import type { Frame } from '../drawing/frame.ts';
 import { pigmentsOf } from '../drawing/pigments.ts';
+import { verdictOf } from '../drawing/wording.ts';
 import type { Player } from '../playing/player.ts';
 
 /** Names the register that the picture is about, and says how far it has come. */
 export function Verdict({ player }: { readonly player: Player }) {
   const frame = player.frame.value;
   const register = player.register.value;
-  const { value, text } = verdictOf(frame, register, player.isLive);
+  const { value, text } = verdictOf(frame, register);
+  const behind = player.secondsBehind.value;
   const pigment = pigmentsOf(player.history.value, register).get(value ?? '') ?? 0;
   const isPinned = player.pinned.value !== undefined;
   const pin = () => {
@@ -34,31 +35,7 @@ export function Verdict({ player }: { readonly player: Player }) {
       <p class={frame.violation ? 'violated' : ''}>
         {value !== undefined && <strong class={`pigment-${pigment}`}>{value || '(empty)'}</strong>} {text}
       </p>
+      {behind > 0 && <span class="behind">A replay, {behind} s behind the cluster</span>}
     </div>
   );
-}
-
-function verdictOf(frame: Frame, register: string | undefined, isLive: boolean): { value?: string; text: string } {
-  const { violation, chosen, members, calls } = frame;
-  if (violation) return { text: `The promise is broken: ${violation.property}. ${violation.detail}` };
-  if (register === undefined) return { text: isLive ? 'The next request is shown here.' : 'Nobody has written yet.' };
-  // A running cluster may have chosen the value before the page was opened. Then only the answer to a client shows it.
-  const known = chosen?.value ?? (isLive ? calls.find(({ answer }) => answer !== undefined)?.answer : undefined);
-  if (known !== undefined) return { value: known, text: 'is chosen. No other value ever will be.' };
-  const voters = members.filter(({ votes }) => votes);
-  const needed = Math.floor(voters.length / 2) + 1;
-  const votes = new Map<string, { value: string; ballot: string; count: number }>();
-  for (const { held } of voters) {
-    if (!held?.accepted) continue;
-    const { value, ballot } = held.accepted;
-    const key = JSON.stringify([ballot, value]);
-    votes.set(key, { value, ballot, count: (votes.get(key)?.count ?? 0) + 1 });
-  }
-  const [first] = [...votes.values()].sort((a, b) => b.count - a.count);
-  if (first === undefined) return { text: 'Nothing is accepted yet.' };
-  const home = first.ballot === '0' ? ', the home among them' : '';
-  return {
-    value: first.value,
-    text: `is accepted by ${first.count} of ${voters.length}. It is chosen with ${needed}${home}.`,
-  };
 }

@@ -12,7 +12,8 @@ export function spansOf({ events }: History): readonly Span[] {
   const spans = new Map<string, { register: string; fromMs: number; toMs: number }>();
   for (const event of events) {
     const register = registerOf(event);
-    if (register === undefined) continue;
+    // A finding tells of the past, and must not draw the picture away from the present.
+    if (register === undefined || event.type === 'found') continue;
     const span = spans.get(register);
     if (span === undefined) spans.set(register, { register, fromMs: event.atMs, toMs: event.atMs });
     else span.toMs = event.atMs;

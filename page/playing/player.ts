@@ -9,6 +9,8 @@ import { advanced, firstAfter, momentsOf, Scale } from './pace.ts';
 export const SLOWDOWN_MAX = 1_000;
 /** How long the end of a write stays before a live picture goes on to the latest one. */
 const REST_SCREEN_MS = 1_600;
+/** Slow motion may fall so far behind a cluster that it follows. Then it skips to the present. */
+const BEHIND_MS_MAX = 12_000;
 
 /** Plays a source: the moment that is shown, how fast it moves, and the register that the picture is about. */
 export class Player {
@@ -40,6 +42,17 @@ export class Player {
     return frameAt({ header, events: this.#events.value }, this.atMs.value, this.register.value);
   });
 
+  /** The picture of the moment at which an action would take effect: a running cluster does not wait for slow motion. */
+  readonly present = computed((): Frame => {
+    const { events, endMs } = this.history.value;
+    return this.isLive ? frameAt({ header: this.source.header, events }, endMs) : this.frame.value;
+  });
+  /** The whole seconds by which the picture is behind a running cluster. */
+  readonly secondsBehind = computed(() => {
+    return this.isLive ? Math.floor((this.history.value.endMs - this.atMs.value) / 1_000) : 0;
+  });
+  readonly lostSince = signal<Date | undefined>(undefined);
+
   constructor(source: Source) {
     this.source = source;
     this.#take();
@@ -54,7 +67,8 @@ export class Player {
   tick(screenMs: number): void {
     if (!this.isPlaying.value) return;
     const { endMs } = this.history.value;
-    const next = this.isFollowing.value && this.isLive ? this.#nextWrite(screenMs) : undefined;
+    const next =
+      this.isFollowing.value && this.isLive ? (this.#skipToPresent() ?? this.#nextWrite(screenMs)) : undefined;
     this.#show(next ?? Math.min(endMs, advanced(this.moments.value, this.atMs.value, screenMs, this.slowdown.value)));
     if (!this.isLive && this.atMs.value >= endMs) this.isPlaying.value = false;
   }
@@ -103,6 +117,7 @@ export class Player {
     const isFirst = this.#size.value === 0;
     this.#events.value = this.source.events;
     this.#size.value = this.source.events.length;
+    this.lostSince.value = this.source.lostSince;
     // Whoever opens the page of a cluster wants to see the present, and not what others saw before.
     if (isFirst) this.#show(this.isLive ? this.history.value.endMs : this.history.value.startMs);
   }
@@ -110,6 +125,14 @@ export class Player {
   #show(atMs: number): void {
     this.atMs.value = atMs;
     this.#focus.value = focusAt(this.spans.value, atMs, this.#focus.value);
+  }
+
+  /** Returns the present if nothing is left to play, or if playing it would take too long. */
+  #skipToPresent(): number | undefined {
+    const { endMs } = this.history.value;
+    const isAllShown = (this.moments.value.at(-1) ?? 0) <= this.atMs.value;
+    const isStale = endMs - this.atMs.value > BEHIND_MS_MAX || this.lostSince.value !== undefined;
+    return isAllShown || isStale ? endMs : undefined;
   }
 
   /** A cluster writes faster than anyone can watch. Once a write has been shown, the latest is next. */

@@ -15,17 +15,17 @@ export interface PlantedMistake extends SeededBug {
   /** What a member does wrong. */
   readonly title: string;
   readonly scenario: string;
-  /** How that broke the promise, for whoever has just seen it. */
+  /** How that broke a guarantee, for whoever has just seen it. */
   readonly lesson: string;
 }
 
 export const MISTAKES: readonly PlantedMistake[] = [
   {
     id: 'one-vote',
-    title: 'One vote is enough',
+    title: 'One member is enough',
     rules: quorumOf(1),
     scenario: 'split',
-    lesson: 'Two majorities always share a member, which knows of both. Two single votes share nobody.',
+    lesson: 'Two majorities always share a member, which knows of both. Two single members know nothing of each other.',
   },
   {
     id: 'broken-promise',
@@ -39,36 +39,37 @@ export const MISTAKES: readonly PlantedMistake[] = [
     title: 'A proposer ignores what was accepted before',
     rules: { onReply: ownInPlaceOfFound },
     scenario: 'home-vanishes',
-    lesson: 'n3 was told of Alice’s value and proposed Bob’s all the same, although hers was already chosen.',
+    lesson: 'n3 was told of Alice’s value and proposed Bob’s all the same, although hers was already decided.',
   },
   {
     id: 'silent-promise',
     title: 'A promise does not tell what was accepted',
     rules: { onRequest: hidesAccepted },
     scenario: 'home-vanishes',
-    lesson: 'n2 had accepted Alice’s value and did not say so. n3 could not know that it was chosen.',
+    lesson: 'n2 had accepted Alice’s value and did not say so. n3 could not know that it was decided.',
   },
   {
     id: 'hasty-answer',
     title: 'An acceptor answers before it has saved',
     tampering: { resolvesEarly: true },
     scenario: 'crash-after-answer',
-    lesson: 'n2 gave its vote and died before its disk had it. The vote counted, and is gone.',
+    lesson:
+      'n2 answered “accepted”, and died before its disk had the value. The answer counted, and the value is gone.',
   },
   {
     id: 'forgotten-vote',
-    title: 'A member forgets its votes when it starts again',
+    title: 'A member forgets what it accepted when it starts again',
     tampering: {
       beforeStart: ({ registers }) => {
         for (const [name, { decided }] of registers) if (!decided) registers.delete(name);
       },
     },
     scenario: 'crash-after-answer',
-    lesson: 'Alice has won with the vote of n2. After its start n2 helped Bob, as if it had never voted.',
+    lesson: 'Alice has won because n2 accepted. After its start n2 helped Bob, as if it had never heard of her.',
   },
   {
     id: 'lost-disk',
-    title: 'A wiped disk may vote again',
+    title: 'A wiped disk counts as a member',
     tampering: { forge: (genuine) => ({ ...copyOf(genuine), registers: new Map() }) },
     scenario: 'wiped-disk',
     lesson: 'n2 never knew of Alice’s value, and n3 has forgotten it. Together they were a majority for Bob.',
@@ -78,7 +79,7 @@ export const MISTAKES: readonly PlantedMistake[] = [
     title: 'A reader believes a single member',
     rules: { findingOf: readsUnfinished },
     scenario: 'half-written',
-    lesson: 'Carol was told a value that only n2 had. It was not chosen, and another one was later.',
+    lesson: 'Carol was told a value that only n2 had. It was not decided, and another one was later.',
   },
   {
     id: 'lone-empty',

@@ -34,6 +34,7 @@ export class RunRecorder implements Witness {
   readonly #wording = new Wording();
   readonly #chosen = new Set<string>();
   readonly #stages = new Map<string, MemberStage>();
+  readonly #cutOff = new Set<string>();
   #messages = 0;
   #epoch = 0;
 
@@ -85,16 +86,20 @@ export class RunRecorder implements Witness {
   }
 
   onCut(from: readonly string[], to: readonly string[]): void {
-    this.#note({ type: 'cut', between: [from, to.filter((member) => !from.includes(member))] });
+    const rest = to.filter((member) => !from.includes(member));
+    for (const member of from.length <= rest.length ? from : rest) this.#cutOff.add(member);
+    const others = [...from, ...rest].filter((member) => !this.#cutOff.has(member));
+    this.#note({ type: 'cut', between: [[...this.#cutOff], others] });
   }
 
   onHealed(): void {
+    this.#cutOff.clear();
     this.#note({ type: 'healed' });
   }
 
   onCalled(call: Call): void {
     const { id, client, member, register, kind } = call;
-    const value = call.kind === 'write' ? { value: call.proposal.value } : {};
+    const value = call.kind === 'write' ? { value: call.proposal.value, opId: call.proposal.opId } : {};
     this.#note({ type: 'called', id: `c${id}`, client, member, operation: kind, register, ...value });
   }
 

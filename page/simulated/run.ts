@@ -22,6 +22,8 @@ export interface ScenarioRun {
 
 const NOTHING_HELD = { promised: null, accepted: null, decided: false } as const;
 
+const FORKED = 'You have changed the story here. The members go on by their rules, and “What happens” tells the rest.';
+
 /** A run goes on for so long after the last thing that a reader did. */
 const AFTER_ACTION_MS = 3_000;
 
@@ -62,8 +64,8 @@ class Play {
   /** The messages that were sent since the recording began. */
   readonly #sent = new Set<string>();
   #startMs = Number.POSITIVE_INFINITY;
-  /** When a reader did something first. */
-  #forkMs = Number.POSITIVE_INFINITY;
+  /** Whether a reader has done something. */
+  #isForked = false;
   #answered = 0;
 
   constructor(scenario: Scenario, seed: number, mistake: PlantedMistake | undefined) {
@@ -76,7 +78,6 @@ class Play {
   }
 
   async run(actions: readonly TimedStageAction[]): Promise<readonly RecordedEvent[]> {
-    this.#forkMs = Math.min(...actions.map(({ atMs }) => atMs));
     await this.#stage.start();
     this.#startMs = this.#timeline.nowMs;
     for (const member of this.members) this.#events.push({ atMs: 0, type: 'state', member, state: 'serving' });
@@ -94,7 +95,7 @@ class Play {
       if (step.once === undefined) plan();
       else this.#waiting.set(step.once, plan);
     }
-    for (const action of actions) this.#timeline.plan(action.atMs, () => this.#do(action));
+    for (const action of actions) this.#timeline.plan(action.atMs, () => this.#fork(action));
     const lastMs = Math.max(this.#scenario.durationMs, ...actions.map(({ atMs }) => atMs + AFTER_ACTION_MS));
     await this.#timeline.pass(this.#startMs + lastMs, () => this.#isBroken());
     return this.#events;
@@ -102,6 +103,12 @@ class Play {
 
   get #nowMs(): number {
     return this.#timeline.nowMs - this.#startMs;
+  }
+
+  #fork(action: StageAction): void {
+    this.#explain(this.#events.filter(({ type }) => type === 'explained').length + 1, FORKED);
+    this.#isForked = true;
+    this.#do(action);
   }
 
   #do(action: StageAction): void {
@@ -149,7 +156,7 @@ class Play {
 
   /** What a scenario tells is true of its own course only. */
   #explain(step: number, text: string): void {
-    if (this.#nowMs >= this.#forkMs) return;
+    if (this.#isForked) return;
     this.#events.push({ atMs: this.#nowMs, type: 'explained', step, text });
   }
 }

@@ -5,9 +5,9 @@ import { VOTING } from './scenarios/voting.ts';
 
 /** The guided tour. */
 export const CHAPTERS: readonly { readonly title: string; readonly scenarios: readonly Scenario[] }[] = [
-  { title: 'One value is chosen', scenarios: CHOOSING },
+  { title: 'One value is decided', scenarios: CHOOSING },
   { title: 'Something fails', scenarios: FAILING },
-  { title: 'Who may vote', scenarios: VOTING },
+  { title: 'Who is a member', scenarios: VOTING },
 ];
 
 export const SCENARIOS: readonly Scenario[] = CHAPTERS.flatMap(({ scenarios }) => scenarios);

@@ -1,13 +1,15 @@
+import { problemWithName } from '../../src/common/contract/names.ts';
 import type { RecordedEvent, RecordingHeader } from '../recording.ts';
 import type { Action, Source } from '../source.ts';
 import { runScenario, type ScenarioRun } from './run.ts';
 import type { StageAction, TimedStageAction } from './steps.ts';
 
-const READER = 'You';
+const READER = 'Your client';
 
 /** A simulated run that the reader may change: whatever is done at some moment makes it another run from there on. */
 export class SimulatedSource implements Source {
   readonly header: RecordingHeader;
+  readonly actions = ['write', 'read', 'kill', 'restart', 'pause', 'resume', 'cut', 'heal', 'wipe'] as const;
   readonly #run: ScenarioRun;
   readonly #listeners = new Set<() => void>();
   #events: readonly RecordedEvent[];
@@ -33,26 +35,9 @@ export class SimulatedSource implements Source {
     return () => this.#listeners.delete(listener);
   }
 
-  get actions(): readonly Action[] {
-    const members = new Set(this.#events.flatMap((event) => (event.type === 'state' ? [event.member] : [])));
-    return [
-      { type: 'write', label: 'Write' },
-      { type: 'heal', label: 'Heal the network' },
-      ...[...members].sort().flatMap((target): Action[] => [
-        { type: 'kill', target, label: `Kill ${target}` },
-        { type: 'restart', target, label: `Start ${target}` },
-        { type: 'pause', target, label: `Pause ${target}` },
-        { type: 'resume', target, label: `Resume ${target}` },
-        { type: 'cut', target, label: `Cut off ${target}` },
-        { type: 'heal', target, label: `Reconnect ${target}` },
-        { type: 'wipe', target, label: `Start ${target} with an empty disk` },
-      ]),
-    ];
-  }
-
-  async act(action: Action, atMs: number): Promise<void> {
+  async act(action: Action, atMs: number): Promise<undefined> {
     const actions = [...this.#actions.filter((earlier) => earlier.atMs <= atMs), { ...actionOf(action), atMs }];
-    const { events } = await runScenario({ ...this.#run, actions: actions });
+    const { events } = await runScenario({ ...this.#run, actions });
     this.#actions = actions;
     this.#events = events;
     for (const listener of this.#listeners) listener();
@@ -60,15 +45,12 @@ export class SimulatedSource implements Source {
 }
 
 /** @throws Error with a sentence for the reader. */
-function actionOf({ type, target, register, value }: Action): StageAction {
-  switch (type) {
-    case 'write':
-      if (!register || value === undefined) throw new Error('A write needs a register and a value. Nothing was done.');
-      return { type, register, value, client: READER };
-    case 'heal':
-      return { type };
-    default:
-      if (target === undefined) throw new Error('Choose a member first. Nothing was done.');
-      return { type, member: target };
+function actionOf({ type, target, register = '', value = '', opId }: Action): StageAction {
+  if (type !== 'write' && type !== 'read') {
+    if (target === undefined) throw new Error('Choose a member first. Nothing was done.');
+    return { type, member: target };
   }
+  const problem = problemWithName(register);
+  if (problem !== undefined) throw new Error(problem);
+  return type === 'read' ? { type, register, client: READER } : { type, register, value, opId, client: READER };
 }

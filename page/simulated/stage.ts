@@ -44,6 +44,7 @@ export class Stage {
   readonly #clients = new Map<string, Client>();
   /** The operations whose next answer gets lost. */
   readonly #unlucky = new Set<string>();
+  readonly #cutOff = new Set<string>();
   #writes = 0;
 
   constructor(seed: number, timeline: Timeline, { rules = {}, tampering = {} }: SeededBug, newWitness: NewWitness) {
@@ -73,7 +74,6 @@ export class Stage {
   }
 
   do(action: StageAction): void {
-    const { network } = this.#assembled.world;
     switch (action.type) {
       case 'write':
         void this.#write(action);
@@ -82,13 +82,10 @@ export class Stage {
         void this.#read(action);
         return;
       case 'heal':
-        network.heal();
+        this.#heal(action.member);
         return;
       case 'cut':
-        network.cut(
-          [action.member],
-          this.members.filter((member) => member !== action.member),
-        );
+        this.#cut(action.member);
         return;
       case 'replace':
         this.#replace(action.member);
@@ -96,6 +93,20 @@ export class Stage {
       default:
         this.#doTo(action.type, this.#hostOf(action.member));
     }
+  }
+
+  #cut(member: string): void {
+    this.#cutOff.add(member);
+    const others = this.members.filter((other) => other !== member);
+    this.#assembled.world.network.cut([member], others);
+  }
+
+  /** The network can only end all cuts, so the others are made again. */
+  #heal(member: string | undefined): void {
+    if (member === undefined) this.#cutOff.clear();
+    else this.#cutOff.delete(member);
+    this.#assembled.world.network.heal();
+    for (const other of this.#cutOff) this.#cut(other);
   }
 
   #doTo(what: 'kill' | 'restart' | 'pause' | 'resume' | 'wipe', host: Host): void {
@@ -119,7 +130,7 @@ export class Stage {
   async #write(action: Extract<StageAction, { type: 'write' }>): Promise<void> {
     const { client: name, register, value, member } = action;
     this.#writes += 1;
-    const proposal = { opId: `${name}-${this.#writes}`, value };
+    const proposal = { opId: action.opId ?? `${name}-${this.#writes}`, value };
     if (action.losesAnswer) this.#unlucky.add(proposal.opId);
     const client = this.#clientOf(name);
     for (let tries = 0; tries < (action.isOnce ? 1 : TRIES_MAX); tries += 1) {

@@ -12,6 +12,8 @@ export type StageAction =
   | ({
       readonly type: 'write';
       readonly value: string;
+      /** A new one unless given. */
+      readonly opId?: string | undefined;
       /** The client asks again with the same operation id until it knows the outcome, unless this is set. */
       readonly isOnce?: boolean;
       /** The first answer never gets to the client. */
@@ -23,15 +25,16 @@ export type StageAction =
       readonly type: 'kill' | 'restart' | 'pause' | 'resume' | 'cut' | 'wipe' | 'replace';
       readonly member: string;
     }
-  | { readonly type: 'heal' };
+  /** Connects one member again, or all. */
+  | { readonly type: 'heal'; readonly member?: string };
 
-/** A action at a moment of the recording. */
+/** An action at a moment of the recording. */
 export type TimedStageAction = StageAction & { readonly atMs: number };
 
 /** Tells the event that something waits for, which `soFar` ends with. */
 export type Cue = (event: RecordedEvent, soFar: readonly RecordedEvent[]) => boolean;
 
-/** A action of a scenario: at a moment, or that long after its cue. */
+/** An action of a scenario: at a moment, or that long after its cue. */
 export type Step = TimedStageAction & { readonly once?: Cue };
 
 /** The first such message that leaves, of anybody or of one member; the second and so on if `times` says so. */

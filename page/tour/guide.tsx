@@ -5,19 +5,27 @@ import { Contents } from './contents.tsx';
 import { hrefOf } from './href-of.ts';
 import type { ReadingPlayer } from './reading-player.ts';
 
+interface GuideProps {
+  readonly player: ReadingPlayer;
+  readonly run: ScenarioRun;
+  /** Why it is this story, if the reader asked for something else. */
+  readonly why: string | undefined;
+}
+
 /** Tells the story of a scenario sentence by sentence, and leads on to the next one. */
-export function Guide({ player, run }: { readonly player: ReadingPlayer; readonly run: ScenarioRun }) {
+export function Guide({ player, run, why }: GuideProps) {
   const { sentences, told: step } = player;
   const mistake = MISTAKES.find(({ id }) => id === run.mistake);
   const text = sentences.find((sentence) => sentence.step === step)?.text;
   return (
     <section class="guide" aria-label="The story">
+      <p class="notice">{why}</p>
       <Contents run={run} />
       {mistake !== undefined && <p class="planted">One rule is wrong on purpose.</p>}
       <p class="sentence" aria-live="polite">
         {text}
       </p>
-      <nav aria-label="Steps of the story">
+      <nav class="steps" aria-label="Steps of the story">
         <button type="button" disabled={step <= 1} onClick={() => player.tell(step - 1)}>
           Back
         </button>

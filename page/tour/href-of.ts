@@ -5,3 +5,6 @@ import type { ScenarioRun } from '../simulated/run.ts';
 export function hrefOf(run: ScenarioRun): string {
   return `${queryOf(run)}${location.hash}`;
 }
+
+/** Links to the cluster that serves the page. Undefined without its token. */
+export const CLUSTER_HREF = location.hash === '' ? undefined : `${location.pathname}${location.hash}`;

@@ -44,9 +44,9 @@ test('a member has in the picture what it has on its disk, and knows of the choi
 
 test('one message to several members is one sentence, and the story ends with the choice', () => {
   const told = tellingOf(historyOf(duel().events)).map(({ text }) => text);
-  expect(told).toContain('n1 asks n2 and n3 to accept “alice”. It is the home, so round 0 needs no promises');
-  expect(told).toContain('n2 promises 1/n3 to n3, and reports that it has accepted “alice”');
-  expect(told).toContain('A majority has “alice”. seats.14C has this value for ever');
+  expect(told).toContain('n1 asks n2 and n3 to accept “alice”. It is the home, so ballot 0 needs no promises');
+  expect(told).toContain('n2 promises ballot 1/n3 to n3, and reports that it has accepted “alice”');
+  expect(told).toContain('A majority has accepted “alice”, so seats.14C is decided');
 });
 
 test('an answer about a retired name is drawn and told, and so is a register of the rules', () => {

@@ -2,6 +2,9 @@ import { expect, test } from 'vitest';
 import { historyOf } from '../../page/drawing/history.ts';
 import { focusAt, spansOf } from '../../page/playing/focus.ts';
 import { advanced, Scale } from '../../page/playing/pace.ts';
+import { Player } from '../../page/playing/player.ts';
+import type { RecordedEvent } from '../../page/recording.ts';
+import { duel } from './duel.ts';
 
 const MOMENTS = [0, 1, 2, 60_000];
 
@@ -29,4 +32,28 @@ test('the picture stays with a write until it has ended, though others begin mea
   expect(focusAt(spans, 2.5, 'a')).toBe('a');
   expect(focusAt(spans, 3.5, 'a')).toBe('b');
   expect(focusAt(spans, 9, 'b')).toBe('b');
+});
+
+test('slow motion says how far behind a cluster it is, knows the present, and does not fall behind for good', () => {
+  const events: RecordedEvent[] = [{ atMs: 0, type: 'state', member: 'n1', state: 'down' }];
+  const listeners: (() => void)[] = [];
+  const player = new Player({
+    header: { ...duel().header, source: 'live' },
+    events,
+    actions: [],
+    act: () => Promise.resolve(undefined),
+    onMore: (listener) => {
+      listeners.push(listener);
+      return () => undefined;
+    },
+  });
+  const arrive = (event: RecordedEvent) => {
+    events.push(event);
+    for (const listener of listeners) listener();
+    player.tick(16);
+  };
+  arrive({ atMs: 5_000, type: 'state', member: 'n1', state: 'serving' });
+  expect([player.frame.value.serving, player.present.value.serving, player.secondsBehind.value]).toEqual([0, 1, 4]);
+  arrive({ atMs: 30_000, type: 'counted', members: {} });
+  expect([player.frame.value.serving, player.secondsBehind.value]).toEqual([1, 0]);
 });

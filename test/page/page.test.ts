@@ -1,38 +1,30 @@
 import { request } from 'node:http';
-import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import axe from 'axe-core';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { bundle } from '../../scripts/build-page.ts';
 import { type Running, run, start } from '../cli/support.ts';
-import { freePort, temporaryDirectory } from '../support/host.ts';
 import { undo } from '../support/undo.ts';
 import { launchChromium } from './browser.ts';
+import { startDev, Viewer } from './viewer.ts';
 
 let dev: Running;
 let browser: Browser;
 let page: Page;
+let viewer: Viewer;
 let url: URL;
 let env: Record<string, string>;
 const problems: string[] = [];
 
 beforeAll(async () => {
-  const port = await freePort();
-  env = { STELE_NATS: `nats://127.0.0.1:${port}` };
-  dev = start(['dev', '--port', String(port), '--data', join(await temporaryDirectory(), 'cluster')]);
-  [browser, url] = await Promise.all([
-    launchChromium(),
-    dev.untilPrinted(/(http:\S+#\S+)/).then(([, address = '']) => new URL(address)),
-  ]);
+  [browser, { dev, url, env }] = await Promise.all([launchChromium(), startDev()]);
   expect(await run(['write', 'seats.1A', 'carol'], { env })).toMatchObject({ code: 0 });
   page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
   page.on('console', (message) => problems.push(message.text()));
   page.on('pageerror', (error) => problems.push(String(error)));
-  await page.goto(url.href);
-  await page.getByText('3 of 3 members serve').waitFor();
-  // As fast as life. Otherwise each write would be told for seconds.
-  for (let times = 0; times < 10; times += 1) await page.keyboard.press(']');
+  viewer = new Viewer(page);
+  await viewer.open(url);
 });
 
 afterAll(async () => {
@@ -49,27 +41,28 @@ test('the first screen shows what was written before the page was opened, and ho
   }
 });
 
-test('a write that loses to an earlier one shows the value as chosen', async () => {
+test('a write that loses to an earlier one shows the value as decided', async () => {
   await run(['write', 'seats.1A', 'dave'], { env });
-  await page.getByText('carol is chosen.').waitFor();
+  await page.getByText('carol is decided.').waitFor();
 });
 
 test('a write by the command line shows up, with its messages and what came of it', async () => {
   expect(await run(['write', 'seats.14C', 'alice'], { env })).toMatchObject({ code: 0 });
-  await page.getByRole('button', { name: 'write seats.14C alice won' }).waitFor({ timeout: 2_000 });
-  await page.getByText('a client asks n1 to write “alice” to seats.14C.').waitFor();
+  await page.getByRole('button', { name: 'write seats.14C alice won' }).waitFor();
+  await page.getByText('A client asks n1 to write “alice” to seats.14C.').waitFor();
   await page.getByText('n1 asks n2 and n3 to accept “alice”').waitFor();
   await page.getByRole('list', { name: 'What clients asked' }).getByText('won').waitFor();
-  await page.getByText('alice is chosen.').waitFor();
+  await page.getByText('alice is decided.').waitFor();
   await page.locator('[data-member=n1] .cartouche.decided').getByText('alice').waitFor();
 });
 
-test('the first click writes a register that README has left free, and shows the vote', async () => {
+test('the first click, also a double one, is one write of a register that README has left free', async () => {
   const register = await page.getByLabel('Register', { exact: true }).inputValue();
   expect(register).not.toBe('seats.14C');
-  await page.locator('form.write button').click();
+  await page.getByRole('button', { name: 'Write', exact: true }).dblclick();
   await page.getByRole('button', { name: `write ${register} alice won` }).waitFor();
-  await page.getByText(`A majority has “alice”. ${register} has this value for ever`).first().waitFor();
+  await page.getByText(`A majority has accepted “alice”, so ${register} is decided`).first().waitFor();
+  expect((await viewer.requests()).filter((line) => line.includes(register))).toHaveLength(1);
 });
 
 test('a message that has arrived is there again when time goes back', async () => {
@@ -89,23 +82,23 @@ test('a click kills the home, the next write wins all the same, and the page say
   await page.locator('[data-member=n1]').click();
   await page.getByRole('button', { name: 'Kill n1' }).click();
   await page.getByText('n1 is down.').waitFor();
-  await page.getByRole('region', { name: 'Details' }).getByText('unknown', { exact: true }).waitFor();
+  await page.getByRole('region', { name: 'Details' }).getByText('not known', { exact: true }).waitFor();
   expect(await run(['write', 'seats.15A', 'bob'], { env })).toMatchObject({ code: 0 });
   await page
     .getByText(/^n[23] takes the writes, in (one round trip|two round trips)\.$/)
     .first()
     .waitFor();
-  await page.getByText(/a client asks n[23] to write “bob”/).waitFor();
-  await page.getByRole('button', { name: 'Start n1 again' }).click();
+  await page.getByText(/A client asks n[23] to write “bob”/).waitFor();
+  await page.getByRole('button', { name: 'Start n1' }).click();
   await page.getByText('3 of 3 members serve').waitFor();
+  await page.locator('[data-member=n1] .decided').getByText('bob').waitFor();
 });
 
 test('a member that is cut off is connected again', async () => {
-  await page.locator('[data-member=n3]').click();
   await page.getByRole('button', { name: 'Cut n3 off' }).click();
-  await page.getByText('No message passes between n3 and n1 and n2.').waitFor();
-  await page.getByRole('button', { name: 'Connect n3 again' }).click();
-  await page.getByText('Everybody hears everybody again.').waitFor();
+  await page.getByText('n3 is cut off from the others.').waitFor();
+  await page.getByRole('button', { name: 'Connect n3' }).click();
+  await page.getByText('No member is cut off any more.').waitFor();
 });
 
 test('a paused member neither hears nor speaks until it is resumed', async () => {
@@ -115,23 +108,69 @@ test('a paused member neither hears nor speaks until it is resumed', async () =>
   await page.getByText('3 of 3 members serve').waitFor();
 });
 
+test('a write without a majority is unknown, and its retry wins', async () => {
+  await viewer.press('Kill n2');
+  await viewer.press('Kill n3');
+  await page.getByText('1 of 3 members serve, no majority').waitFor();
+  // A member that is still handing over the writes refuses them.
+  await expect.poll(() => viewer.write('seats.16A', 'erin')).toMatch(/is unknown.*same operation id/);
+  await page.getByText('erin is accepted by 1 of 3.').waitFor();
+  await viewer.press('Start n2');
+  await viewer.press('Start n3');
+  await page.getByText(/3 of 3 members serve$/).waitFor();
+  await viewer.press('Retry to settle it');
+  await page.getByText('Your write won').waitFor();
+  const listed = async () => (await viewer.requests()).filter((line) => line.includes('seats.16A'));
+  await expect.poll(listed).toEqual(['write seats.16A erin won']);
+});
+
+test('a second tab adds no requests', async () => {
+  const before = await viewer.requests();
+  const tab = await browser.newPage();
+  undo.add(() => tab.close());
+  await new Viewer(tab).open(url);
+  // Its reads would be listed before this one.
+  await viewer.press('Read');
+  await expect.poll(() => viewer.requests()).toEqual(['read seats.16A decided erin', ...before.slice(0, 3)]);
+});
+
+test('the keyboard reaches the members, closes their details, and keeps its place after a kill', async () => {
+  const focused = page.locator(':focus');
+  await page.getByRole('button', { name: 'Only this register' }).press('Tab');
+  expect(await focused.getAttribute('data-member')).toBe('n1');
+  await page.keyboard.press('Enter');
+  await page.getByRole('button', { name: 'Close the details' }).press('Escape');
+  await page.getByRole('region', { name: 'Details' }).waitFor({ state: 'detached' });
+  expect(await focused.getAttribute('data-member')).toBe('n1');
+  await page.getByRole('button', { name: 'Kill n3' }).press('Enter');
+  await focused.getByText('Start n3').press('Enter');
+  await focused.getByText('Kill n3').waitFor();
+  await page.getByRole('slider', { name: 'Slow motion' }).press('PageUp');
+  const slowdown = await page.locator('.speed').innerText();
+  await page.keyboard.press('ArrowRight');
+  await expect.poll(() => page.locator('.speed').innerText()).not.toBe(slowdown);
+  await page.keyboard.press('Home');
+  await page.getByText('3 of 3 members serve').waitFor();
+});
+
 /** Sends an action as something other than the page would. */
 function act(headers: Record<string, string>): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
     const asked = request(new URL('act', url), { method: 'POST', headers }, (answer) =>
       resolve(answer.resume().statusCode),
     );
-    asked.on('error', reject).end(JSON.stringify({ type: 'kill', label: '', target: 'n2' }));
+    asked.on('error', reject).end(JSON.stringify({ type: 'kill', target: 'n2' }));
   });
 }
 
 test('nobody acts without the token, from another site, or under another name', async () => {
   const authorization = `Bearer ${url.hash.slice(1)}`;
+  const printed = dev.printed().length;
   expect(await act({})).toBe(403);
   expect(await act({ authorization: 'Bearer guessed' })).toBe(403);
   expect(await act({ authorization, origin: 'http://example.org' })).toBe(403);
   expect(await act({ authorization, host: 'example.org' })).toBe(403);
-  expect(dev.printed()).not.toMatch(/n2 \| it was killed/);
+  expect(dev.printed().slice(printed)).not.toMatch(/n2 \| it was killed/);
 });
 
 test('the page is one small file that may load nothing from elsewhere', async () => {
@@ -192,4 +231,14 @@ test.each([
   );
   expect(violations).toEqual([]);
   expect(await page.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0);
+});
+
+test('the stories link back to the cluster, and the page says when that has ended', async () => {
+  await page.getByRole('link', { name: 'Paxos, step by step' }).click();
+  await page.getByRole('link', { name: 'Back to the cluster' }).click();
+  await page.getByText('A running cluster: 3 of 3').waitFor();
+  dev.process.kill('SIGTERM');
+  await page.getByRole('alert').getByText('The connection to stele is lost').waitFor();
+  await expect.poll(async () => (await viewer.members()).stones).toEqual(['silent', 'silent', 'silent']);
+  expect(await page.getByRole('button', { name: 'Write', exact: true }).isDisabled()).toBe(true);
 });

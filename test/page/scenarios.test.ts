@@ -1,4 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { frameAt } from '../../page/drawing/frame.ts';
+import { historyOf, registerOf } from '../../page/drawing/history.ts';
+import { tellingOf } from '../../page/drawing/telling.ts';
 import type { RecordedEvent } from '../../page/recording.ts';
 import { MISTAKES } from '../../page/simulated/mistakes.ts';
 import { runScenario } from '../../page/simulated/run.ts';
@@ -167,7 +170,7 @@ describe.each(SCENARIOS)('the scenario "$title"', ({ id, sentences }) => {
 });
 
 // Without the mistake the same runs break nothing, as the tests above hold.
-test.each(MISTAKES)('the mistake "$title" breaks the promise', async ({ id, scenario, lesson }) => {
+test.each(MISTAKES)('the mistake "$title" breaks a guarantee', async ({ id, scenario, lesson }) => {
   for (const seed of SEEDS) {
     const story = new Story((await runScenario({ scenario, seed, mistake: id })).events);
     expect(story.all('violated')).toHaveLength(1);
@@ -190,4 +193,30 @@ test('what a reader does leaves the past as it was, and changes what follows', a
   // Two of three are enough.
   expect(new Story(after).told('Alice')).toEqual(['won alice']);
   expect(new Story(after).whenSaved('n3')).toBeNaN();
+});
+
+test('members that the reader cuts off are connected again one by one', async () => {
+  const source = await SimulatedSource.open({ scenario: 'write', seed: 1 });
+  const conditionsAt = (atMs: number) => frameAt(source, atMs).members.map(({ condition }) => condition);
+  await source.act({ type: 'cut', target: 'n2' }, 10);
+  await source.act({ type: 'cut', target: 'n3' }, 20);
+  await source.act({ type: 'heal', target: 'n3' }, 30);
+  expect(conditionsAt(25)).toEqual(['no majority', 'cut off', 'cut off']);
+  expect(conditionsAt(35)).toEqual(['serving', 'cut off', 'serving']);
+  expect(new Story(source.events).whenSaved('n2')).toBeNaN();
+  expect(new Story(source.events).told('Alice')).toEqual(['won alice']);
+});
+
+test('the queries that only test a link are not shown', async () => {
+  const { events } = await runScenario({ scenario: 'majority-lost', seed: 1 });
+  expect(events.map(registerOf)).toContain('_epoch.-1');
+  expect(historyOf(events).events.map(registerOf)).not.toContain('_epoch.-1');
+});
+
+test.each(SCENARIOS)('"$title" has one word for each thing', async ({ id, title, sentences }) => {
+  const { events } = await runScenario({ scenario: id, seed: 1 });
+  const texts = [...sentences, ...tellingOf(historyOf(events))].map(({ text }) => text);
+  const mistakes = MISTAKES.filter(({ scenario }) => scenario === id).flatMap((one) => [one.title, one.lesson]);
+  const others = /\b(chosen|vot(e|es|ed)|opened|round(?! trip))\b/;
+  expect([title, ...texts, ...mistakes].filter((text) => others.test(text))).toEqual([]);
 });

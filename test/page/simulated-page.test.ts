@@ -76,13 +76,23 @@ test('the page tells a scenario sentence by sentence, and what the reader does i
   await story.getByRole('button', { name: 'Next' }).click();
   await story.getByText('Bob asks n3').waitFor();
   await page.getByRole('button', { name: 'Pause', exact: true }).click();
-  await page.locator('[data-member=n2]').click();
   await page.getByRole('button', { name: 'Kill n2' }).click();
-  await page.getByText('From here on it is another run.').waitFor();
+  await story.getByText('You have changed the story here.').waitFor();
   await page.getByText('n2 is down.').waitFor();
   await story.getByRole('link', { name: 'A proposer ignores what was accepted before' }).click();
   await story.getByRole('button', { name: 'Sentence 2' }).click();
-  await page.getByText('The promise is broken').waitFor();
+  await page.getByText('A guarantee is broken').first().waitFor();
+});
+
+test('a mistyped story and an ill-formed name are explained, and the keyboard leads to a planted mistake', async () => {
+  const page = await open(file, '?scenario=dual');
+  await page.getByText('There is no scenario dual.').waitFor();
+  await page.getByLabel('Register', { exact: true }).fill('my seat *');
+  await page.keyboard.press('Enter');
+  await page.getByText('The name of the register is ill-formed').waitFor();
+  await page.getByText('planted mistakes').press('Space');
+  await page.getByRole('link', { name: 'One member is enough' }).press('Enter');
+  await page.getByText('One rule is wrong on purpose.', { exact: true }).waitFor();
 });
 
 test('a page from a file begins the tour', async () => {
@@ -98,7 +108,7 @@ test('a simulation that fails can be seen in the page', async () => {
   const page = await open(failure);
   await page.getByRole('region', { name: 'The recording' }).getByText('A check of the simulation failed').waitFor();
   await page.getByRole('slider', { name: 'Moment of the recording' }).press('End');
-  await page.getByText('The promise is broken').waitFor();
+  await page.getByText('A guarantee is broken').first().waitFor();
   await rm(failure);
 });
 

@@ -10,7 +10,7 @@ export const CHOOSING: readonly Scenario[] = [
       { text: 'Three machines have to agree who gets seat 14C. Alice asks n1, which takes all writes.' },
       { text: 'n1 asks everyone to accept her value. Each saves it first, and answers then.', once: onSent('open') },
       {
-        text: 'Two of three have saved it, so it is chosen: whoever asks any two from now on meets one of them.',
+        text: 'Two of three have accepted it, so it is decided: whoever asks any two from now on meets one of them.',
         once: onChosen(SEAT),
       },
     ],
@@ -21,8 +21,11 @@ export const CHOOSING: readonly Scenario[] = [
     id: 'home-vanishes',
     title: 'The home vanishes after its answer',
     sentences: [
-      { text: 'Alice has won, but n1 is cut off before it can tell the others that her value is chosen.' },
-      { text: 'Bob asks n3, which knows of no decision, and so asks for promises.', once: onSent('prepare') },
+      { text: 'Alice has won, but n1 is cut off before it can tell the others that her value is decided.' },
+      {
+        text: 'Bob asks n3, which knows of no decision, and so sends prepare, to get promises.',
+        once: onSent('prepare'),
+      },
       {
         text: 'Every majority has a member with Alice’s value. Its promise reports it, so n3 must propose that one.',
         once: onSent('accept'),
@@ -41,11 +44,11 @@ export const CHOOSING: readonly Scenario[] = [
     sentences: [
       { text: 'Alice asks n2. It is promised its ballot by a majority, and then stands still.' },
       {
-        text: 'Bob asks n3, and n1 promises it a higher ballot: from now on n1 refuses every lower one.',
+        text: 'Bob asks n3, and n1 promises it a higher ballot: from now on n1 rejects every lower one.',
         once: onSent('promised', 'n1', 2),
       },
       {
-        text: 'n2 wakes up, and asks n1 to accept Alice’s value. n1 has to refuse, or both would win.',
+        text: 'n2 wakes up, and asks n1 to accept Alice’s value. n1 has to reject it, or both would win.',
         once: onSent('accept', 'n2'),
       },
     ],
@@ -63,7 +66,7 @@ export const CHOOSING: readonly Scenario[] = [
     sentences: [
       { text: 'Alice and Bob want the same seat, and ask two members, which both propose.' },
       {
-        text: 'Each asks for promises first. Whoever has promised the higher ballot refuses the lower one.',
+        text: 'Each sends prepare first. Whoever has promised the higher ballot rejects the lower one: 1/n3 beats 1/n2.',
         once: onSent('prepare', 'n3'),
       },
       {

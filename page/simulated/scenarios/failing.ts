@@ -10,7 +10,7 @@ export const FAILING: readonly Scenario[] = [
       { text: 'n1 asks the others to accept Alice’s value, and dies before its own disk has it.' },
       { text: 'Alice hears nothing and asks again; now n2 takes the writes.', once: onReturned('unknown') },
       {
-        text: 'n2 asks for promises, is told of the value, and gets that one chosen: nothing is lost.',
+        text: 'n2 sends prepare, is told of the value, and gets that one decided.',
         once: onSent('accept'),
       },
     ],
@@ -26,7 +26,7 @@ export const FAILING: readonly Scenario[] = [
     title: 'A reader finishes another’s write',
     sentences: [
       { text: 'n1 dies in the middle of Alice’s write: some have accepted it, and nobody knows whether it counts.' },
-      { text: 'Carol reads: the answers do not settle it, so n2 proposes what it found.', once: onSent('query') },
+      { text: 'Carol reads: the answers leave it open, so n2 proposes what it found.', once: onSent('query') },
       {
         text: 'Only once a majority has it Carol is told: every later reader will be told the same.',
         once: onChosen(SEAT),
@@ -41,9 +41,9 @@ export const FAILING: readonly Scenario[] = [
   },
   {
     id: 'majority-lost',
-    title: 'A majority lost, and back',
+    title: 'A majority goes, and comes back',
     sentences: [
-      { text: 'n2 and n3 are down: n1 alone is no majority, so nothing can be chosen.' },
+      { text: 'n2 and n3 are down: n1 alone is no majority, so nothing can be decided.' },
       { text: 'Alice is told “unknown”, never “failed”: her write may still succeed.', once: onReturned('unknown') },
       { text: 'n2 is back: two of three are a majority, and Alice wins.', once: onState('n2', 'serving') },
     ],
@@ -57,9 +57,9 @@ export const FAILING: readonly Scenario[] = [
   },
   {
     id: 'lost-reply',
-    title: 'A reply is lost, and the retry wins',
+    title: 'A reply is dropped, and the retry wins',
     sentences: [
-      { text: 'Alice’s value is chosen, but the answer to her gets lost on its way.' },
+      { text: 'Alice’s value is decided, but the answer to her is dropped on its way.' },
       { text: 'She cannot know, so she asks again under the same operation id.', once: onReturned('unknown') },
       { text: 'n1 knows her operation: she is told “won”, and Bob “lost”.', once: onReturned('won') },
     ],
@@ -92,8 +92,8 @@ export const FAILING: readonly Scenario[] = [
     id: 'crash-after-answer',
     title: 'A member crashes after its answer',
     sentences: [
-      { text: 'n3 is cut off, so Alice needs the vote of n2, which crashes right after it has answered.' },
-      { text: 'n2 had saved its vote before: Alice has won, and n1 may vanish now.', once: onReturned('won') },
+      { text: 'n3 is cut off, so Alice needs n2, which crashes right after it has answered.' },
+      { text: 'n2 had saved what it accepted: Alice has won, and n1 may vanish now.', once: onReturned('won') },
       { text: 'n2 is back and remembers; Bob is told that he lost.', once: onReturned('lost') },
     ],
     steps: [
@@ -128,9 +128,9 @@ export const FAILING: readonly Scenario[] = [
     title: 'Only one member has the value',
     sentences: [
       { text: 'n1 dies in the middle of Alice’s write, and n3 is cut off: n2 alone has accepted her value.' },
-      { text: 'Carol reads at n2, and is told nothing: one vote is no majority.', once: onSent('query', 'n2') },
+      { text: 'Carol reads at n2, and is told nothing: one member is no majority.', once: onSent('query', 'n2') },
       {
-        text: 'n2 dies, the others are back, and Bob wins: nobody was promised anything else.',
+        text: 'n2 dies, the others are back, and Bob wins: nobody was told anything else.',
         once: onReturned('won'),
       },
     ],

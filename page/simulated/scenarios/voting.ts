@@ -7,9 +7,9 @@ export const VOTING: readonly Scenario[] = [
     id: 'wiped-disk',
     title: 'A wiped disk is refused',
     sentences: [
-      { text: 'n2 is down, and Alice wins with the votes of n1 and n3. Then n2 is back, and n1 dies.' },
+      { text: 'n2 is down, and Alice wins because n1 and n3 accept. Then n2 is back, and n1 dies.' },
       {
-        text: 'n3 has lost its disk and starts with an empty one. n2 refuses it: it has forgotten its vote.',
+        text: 'n3 starts with an empty disk. n2 refuses it: it has forgotten what it accepted.',
         once: onSent('refusal'),
       },
       {
@@ -32,13 +32,13 @@ export const VOTING: readonly Scenario[] = [
     id: 'members-change',
     title: 'The members change',
     sentences: [
-      { text: 'n3 is lost for good, and a new machine, n4, is to take its place.' },
+      { text: 'n3 is gone for good, and a new machine, n4, is to take its place.' },
       {
-        text: 'The old members seal their disks, so that no old vote can count any more, and choose the new members.',
+        text: 'The old members seal their epoch, so that they accept nothing more in it, and decide who the new members are.',
         once: onSent('seal'),
       },
       {
-        text: 'n4 knows all that was chosen, and votes: now n1 may die as well.',
+        text: 'n4 knows all that was decided, and is a member: now n1 may die as well.',
         once: ({ type }) => type === 'members',
       },
     ],

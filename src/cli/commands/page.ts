@@ -13,8 +13,9 @@ The page cannot change anything; that of \`stele dev\` can.
 
 Members report to the page only while it is open in a browser. This user needs permission to publish
 on $SRV.STATS.register and _register.@.trace.watch, and to read, so that the page can list the first
-registers that were written earlier. Only the whole address shows names and values: the part behind
-the # is a token, which is new at each start. The connection is not encrypted, so reach the page of
+registers that were written earlier. With permission for _register.*.pull it also shows the values
+that a member has caught up on. Only the whole address shows names and values: the part behind the #
+is a token, which is new at each start. The connection is not encrypted, so reach the page of
 another machine through a tunnel, such as that of ssh -L.
 
 Examples:

@@ -2,13 +2,14 @@ import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { BadInputError, UnavailableError } from '../../common/contract/errors.ts';
 import { DEFAULT_PREFIX } from '../../common/contract/subjects.ts';
-import type { Action, MemberStage } from '../../common/formats/recording.ts';
+import type { Action } from '../../common/formats/recording.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { makeLearner } from '../admin/change/learner.ts';
 import { lookAt, type Present } from '../admin/cluster/present.ts';
 import { connectClient } from '../connect/connection.ts';
 import { sentenceOf } from '../failure.ts';
 import { say } from '../output.ts';
+import type { ProcessOf } from '../page/chronicle.ts';
 import type { Network } from './network.ts';
 import { steleCommand } from './own-command.ts';
 import { rememberMembers, storesIn } from './stores.ts';
@@ -102,13 +103,7 @@ export class Roster {
     }
   }
 
-  /** Returns the state of a member that does not report. */
-  readonly stageAfterSilence = (id: string, before: MemberStage): MemberStage => {
-    const member = this.#processes.findLast(({ name }) => name === id);
-    if (member?.isPaused) return 'paused';
-    // Nobody receives its messages, so its last state still counts.
-    return this.#network.cutOff.includes(id) ? before : 'down';
-  };
+  readonly processOf: ProcessOf = (id) => this.#processes.findLast(({ name }) => name === id)?.state;
 
   #run(id: string): void {
     this.#network.admit([id]).catch((error: unknown) => say(`NATS did not admit ${id}: ${sentenceOf(error)}`));

@@ -5,7 +5,6 @@ import type { NatsConnection } from 'nats';
 import { createRegisters } from '../../client/index.ts';
 import { BadInputError } from '../../common/contract/errors.ts';
 import { DEFAULT_PREFIX } from '../../common/contract/subjects.ts';
-import type { Action, RecordedEvent } from '../../common/formats/recording.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { requireDrivers } from '../../store/sqlite/driver.ts';
 import { isServingMember } from '../admin/cluster/answers.ts';
@@ -17,6 +16,7 @@ import { END_OF_OUTPUT, listenForShutdown } from '../interruption.ts';
 import { onReaderGone, printLine, say } from '../output.ts';
 import { type PageServer, servePage } from '../page/server.ts';
 import { ensureNatsServer, Network } from './network.ts';
+import { actOn } from './page-actions.ts';
 import { Roster } from './roster.ts';
 import { devScreen } from './screen.ts';
 import { prepareStores } from './stores.ts';
@@ -161,26 +161,13 @@ async function untilServing(connection: NatsConnection, roster: Roster, signal: 
  */
 async function openPage(connection: NatsConnection, network: Network, roster: Roster): Promise<PageServer | undefined> {
   const { STELE_PREFIX: prefix = DEFAULT_PREFIX } = process.env;
-  const registers = createRegisters(connection, { prefix });
-  const act = async ({ type, target, register = '', value = '' }: Action) => {
-    if (type === 'write') await registers.write(register, Buffer.from(value));
-    else await roster.act(type, target);
-    // No member can report a partition.
-    if (type === 'cut' || type === 'heal') server?.recorder.add(partitionOf(network, roster));
-  };
-  const watched = { connection, prefix, members: roster.members, stageAfterSilence: roster.stageAfterSilence };
-  let server: PageServer | undefined;
+  const act = actOn(createRegisters(connection, { prefix }), network, roster);
+  const watched = { connection, prefix, members: roster.members, processOf: roster.processOf };
   try {
-    server = await servePage({ host: LOOPBACK, port: 0 }, watched, act);
+    return await servePage({ host: LOOPBACK, port: 0 }, watched, act);
   } catch (error) {
     if (!(error instanceof BadInputError)) throw error;
     say(`stele: ${error.message} The cluster runs without it.`);
+    return undefined;
   }
-  return server;
-}
-
-function partitionOf({ cutOff }: Network, { processes }: Roster): RecordedEvent {
-  const others = processes.flatMap(({ name }) => (cutOff.includes(name) ? [] : [name]));
-  const atMs = Date.now();
-  return cutOff.length === 0 ? { atMs, type: 'healed' } : { atMs, type: 'cut', between: [cutOff, others] };
 }

@@ -40,12 +40,14 @@ export class Supervised {
   readonly #ended: Promise<void>;
   #child: ChildProcess;
   #hasGivenUp = false;
-  #isHalted = false;
+  /** Set from `halt` until `restart`. */
+  #halt: PromiseWithResolvers<void> | undefined;
   #isPaused = false;
 
   constructor(name: string, args: readonly string[]) {
     this.name = name;
     this.#args = args;
+    this.#stopping.signal.addEventListener('abort', () => this.restart());
     this.#child = this.#start();
     this.#ended = this.#supervise();
   }
@@ -55,21 +57,22 @@ export class Supervised {
     return this.#hasGivenUp ? undefined : this.#child.pid;
   }
 
-  /** Whether the process is suspended. */
-  get isPaused(): boolean {
-    return this.#isPaused;
+  get state(): 'running' | 'paused' | 'down' {
+    const { exitCode, signalCode } = this.#child;
+    if (this.#halt !== undefined || exitCode !== null || signalCode !== null) return 'down';
+    return this.#isPaused ? 'paused' : 'running';
   }
 
   /** Kills the process, and does not restart it. */
   halt(): void {
-    this.#isHalted = true;
-    this.#isPaused = false;
+    this.#halt ??= Promise.withResolvers();
     killGroup(this.#child);
   }
 
   /** Starts the process again after `halt`. */
   restart(): void {
-    this.#isHalted = false;
+    this.#halt?.resolve();
+    this.#halt = undefined;
   }
 
   pause(): void {
@@ -102,7 +105,7 @@ export class Supervised {
 
   #signal(signal: NodeJS.Signals): void {
     if (process.platform === 'win32') throw new BadInputError('Windows cannot pause a process. Nothing was done.');
-    if (this.#child.pid !== undefined) process.kill(-this.#child.pid, signal);
+    if (this.#child.pid !== undefined && this.state !== 'down') process.kill(-this.#child.pid, signal);
   }
 
   #start(): ChildProcess {
@@ -126,11 +129,12 @@ export class Supervised {
       if (signal.aborted) return;
       this.#hasGivenUp = HOPELESS.includes(this.#child.exitCode);
       if (this.#hasGivenUp) return this.#say(`it ${how}, and is not restarted: that would not help`);
-      this.#say(`it ${how}; it restarts ${this.#isHalted ? 'on request of the page' : 'in a second'}`);
-      do await sleep(RESTART_PAUSE_MS, undefined, { signal }).catch(() => undefined);
-      while (this.#isHalted && !signal.aborted);
+      this.#say(`it ${how}; it restarts ${this.#halt === undefined ? 'in a second' : 'on request of the page'}`);
+      if (this.#halt === undefined) await sleep(RESTART_PAUSE_MS, undefined, { signal }).catch(() => undefined);
+      while (this.#halt !== undefined && !signal.aborted) await this.#halt.promise;
       if (signal.aborted) return;
       this.#child = this.#start();
+      this.#isPaused = false;
       this.#say(`it is process ${this.#child.pid} now`);
     }
   }

@@ -5,20 +5,23 @@ import { Meeting } from './meeting.ts';
 
 /** The delay of events, so that all members have reported them and they are in order. */
 const DELAY_MS = 400;
-/** The time after which a silent member counts as down. */
+/** The time after which a silent member loses its state. */
 const SILENT_MS = 1_000;
 const COUNT_DELAY_MS = 1_000;
 
 /** The number of registers that it remembers as reported to be chosen. */
 const CHOSEN_MAX = 10_000;
 
-/** Returns the state of a member that does not report. */
-export type StageAfterSilence = (member: MemberId, before: MemberStage) => MemberStage;
+/** Returns the state of a member's process. Only `stele dev` knows it. */
+export type ProcessOf = (member: MemberId) => 'running' | 'paused' | 'down' | undefined;
 
 interface KnownMember {
   /** The time of its last report, by the shared clock. */
   heardMs: number;
   stage: MemberStage;
+  lacksQuorum: boolean;
+  /** The time of the last change of these two. */
+  changedMs: number;
   takesWrites: boolean;
   oneRoundTrip?: boolean | undefined;
   /** False while the member is silent, or does not know how far behind it is. */
@@ -29,19 +32,26 @@ interface KnownMember {
 
 /** Combines the reports of the members into one recording. */
 export class Chronicle {
-  readonly #stageAfterSilence: StageAfterSilence;
+  readonly #processOf: ProcessOf;
   readonly #meeting = new Meeting();
   readonly #members = new Map<MemberId, KnownMember>();
   readonly #chosen = new Set<string>();
-  #voters: readonly MemberId[] = [];
+  #voters: readonly MemberId[];
   #epoch = -1;
   #events: RecordedEvent[] = [];
   #countedMs = 0;
   /** The recent number of operations of clients in a second. */
   operationsPerSecond = 0;
 
-  constructor(stageAfterSilence: StageAfterSilence) {
-    this.#stageAfterSilence = stageAfterSilence;
+  /** @param members the voters until a member reports them. */
+  constructor(members: readonly MemberId[], processOf: ProcessOf = () => undefined) {
+    this.#voters = members;
+    this.#processOf = processOf;
+  }
+
+  /** The members whose reports say that they serve. */
+  get serving(): readonly MemberId[] {
+    return [...this.#members].flatMap(([member, { stage }]) => (stage === 'serving' ? member : []));
   }
 
   add(event: RecordedEvent): void {
@@ -51,6 +61,7 @@ export class Chronicle {
   /** Continues after a time without watchers, in which no member reported. */
   resume(nowMs: number): void {
     this.#countedMs = 0;
+    for (const member of this.#voters) this.#known(member);
     for (const known of this.#members.values()) known.heardMs = nowMs;
   }
 
@@ -62,11 +73,15 @@ export class Chronicle {
       this.#voters = members;
       this.#events.push({ atMs, type: 'members', epoch, members });
     }
-    const known = this.#members.get(member) ?? newlyKnown(totals);
-    this.#members.set(member, known);
+    const known = this.#known(member);
+    if (known.totals === NOTHING) known.counted = totals;
     Object.assign(known, { heardMs: atMs, totals, isLagKnown: report.isLagKnown ?? false });
-    this.#setStage(member, known, report.state === 'stopped' ? 'down' : report.state, atMs);
-    this.#setLeader(member, known, report, atMs);
+    // A report may arrive after its process has stopped.
+    if (this.#stoppedStageOf(member) === undefined) {
+      const stage = report.state === 'stopped' ? 'down' : report.state;
+      this.#setStage(member, known, stage, atMs, stage === 'serving' && report.hasQuorum === false);
+      this.#setLeader(member, known, report, atMs);
+    }
     for (const sample of samples) {
       if (sample.type === 'out') this.#meeting.onSent(member, sample);
       else if (sample.type === 'in') this.#meeting.onReceived(member, sample);
@@ -79,7 +94,7 @@ export class Chronicle {
   /** Returns the events that are complete, in the order of their times. */
   upTo(nowMs: number): RecordedEvent[] {
     const horizonMs = nowMs - DELAY_MS;
-    for (const member of this.#voters) this.#look(member, nowMs);
+    for (const member of new Set([...this.#voters, ...this.#members.keys()])) this.#look(member, nowMs);
     if (nowMs - this.#countedMs >= COUNT_DELAY_MS) this.#count(nowMs, horizonMs);
     const heardMs = (member: MemberId) => this.#members.get(member)?.heardMs ?? 0;
     this.#events.push(...this.#meeting.upTo(horizonMs, heardMs));
@@ -88,22 +103,47 @@ export class Chronicle {
     return ready.sort((a, b) => a.atMs - b.atMs);
   }
 
-  /** Checks whether a member is silent. */
+  /** Sets the state of a member that cannot report it: from its process at once, or else after a silence. */
   #look(member: MemberId, nowMs: number): void {
-    const known = this.#members.get(member) ?? newlyKnown(NOTHING);
-    this.#members.set(member, known);
-    if (nowMs - known.heardMs < SILENT_MS) return;
+    const known = this.#known(member);
+    const stage = this.#stoppedStageOf(member) ?? this.#unreportedStageOf(member, known, nowMs);
+    if (stage === undefined) return;
     known.isLagKnown = false;
-    // The first missing report was due at about this time.
-    const atMs = known.heardMs === 0 ? nowMs - DELAY_MS : known.heardMs + 1;
+    // A silence began when the first missing report was due.
+    const atMs = stage === 'silent' && known.heardMs > 0 ? known.heardMs + 1 : nowMs;
     this.#setLeader(member, known, { takesWrites: false }, atMs);
-    this.#setStage(member, known, this.#stageAfterSilence(member, known.stage), atMs);
+    this.#setStage(member, known, stage, atMs);
   }
 
-  #setStage(member: MemberId, known: KnownMember, stage: MemberStage, atMs: number): void {
-    if (known.stage === stage) return;
-    known.stage = stage;
-    this.#events.push({ atMs, type: 'state', member, state: stage });
+  #known(member: MemberId): KnownMember {
+    const known = this.#members.get(member) ?? { ...UNHEARD };
+    this.#members.set(member, known);
+    return known;
+  }
+
+  #stoppedStageOf(member: MemberId): MemberStage | undefined {
+    const process = this.#processOf(member);
+    return process === 'running' ? undefined : process;
+  }
+
+  /** Returns undefined while the member's last report still counts. */
+  #unreportedStageOf(member: MemberId, { stage, heardMs }: KnownMember, nowMs: number): MemberStage | undefined {
+    if (this.#processOf(member) === 'running' && (stage === 'down' || stage === 'joining')) return 'joining';
+    if (stage === 'down' || stage === 'failed') return stage;
+    return stage === 'paused' || nowMs - heardMs >= SILENT_MS ? 'silent' : undefined;
+  }
+
+  #setStage(member: MemberId, known: KnownMember, stage: MemberStage, atMs: number, lacksQuorum = false): void {
+    if (known.stage === stage && known.lacksQuorum === lacksQuorum) return;
+    // The page sorts by time, so the latest state needs the latest time.
+    Object.assign(known, { stage, lacksQuorum, changedMs: Math.max(atMs, known.changedMs) });
+    this.#events.push({
+      atMs: known.changedMs,
+      type: 'state',
+      member,
+      state: stage,
+      ...(lacksQuorum && { lacksQuorum }),
+    });
   }
 
   #setLeader(
@@ -141,9 +181,16 @@ export class Chronicle {
 
 const NOTHING: Totals = { writes: 0, reads: 0, commits: 0, registers: 0, behindCommits: 0 };
 
-function newlyKnown(totals: Totals): KnownMember {
-  return { heardMs: 0, stage: 'joining', takesWrites: false, isLagKnown: false, totals, counted: totals };
-}
+const UNHEARD: Readonly<KnownMember> = {
+  heardMs: 0,
+  stage: 'silent',
+  lacksQuorum: false,
+  changedMs: 0,
+  takesWrites: false,
+  isLagKnown: false,
+  totals: NOTHING,
+  counted: NOTHING,
+};
 
 function countsOf({ totals, counted, isLagKnown }: KnownMember, seconds: number): MemberCounts {
   const rate = (name: 'writes' | 'reads' | 'commits') => Math.max(0, totals[name] - counted[name]) / seconds;

@@ -5,8 +5,8 @@ import { valueText } from '../../node/observe/trace-words.ts';
 import type { RecorderOptions } from './recorder.ts';
 
 const SHOWN_MAX = 5;
-/** The page works without the list, so the list may wait for members that are starting or busy. */
-const LIST = { values: true, limit: SHOWN_MAX + 1, timeoutMs: 20_000 };
+/** The page waits for the list before it watches, because members would report these reads to it. */
+const LIST = { values: true, limit: SHOWN_MAX + 1, timeoutMs: 5_000 };
 
 /**
  * Lists the first decided registers, for a page that was just opened: members report nothing while nobody watches.

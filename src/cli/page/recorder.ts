@@ -15,7 +15,10 @@ import {
 import { listen } from '../../common/nats-libraries/guarded-callbacks.ts';
 import { send } from '../../common/nats-libraries/sending.ts';
 import { every } from '../../common/timing/timers.ts';
-import { Chronicle, type StageAfterSilence } from './chronicle.ts';
+import { NO_EPOCH } from '../../protocol/epochs.ts';
+import { memberSource } from '../admin/journal/pull.ts';
+import { Chronicle, type ProcessOf } from './chronicle.ts';
+import { Holdings } from './holdings.ts';
 
 const COUNT = z.number().nonnegative();
 /** The schema of a report. Samples of members are trusted, but anybody may send anything to an inbox. */
@@ -26,6 +29,7 @@ const REPORT: z.ZodType<Report> = z.object({
   state: z.enum(['joining', 'serving', 'draining', 'stopped', 'failed']),
   takesWrites: z.boolean(),
   oneRoundTrip: z.boolean().optional(),
+  hasQuorum: z.boolean().optional(),
   isLagKnown: z.boolean().optional(),
   atMs: z.number(),
   totals: z.object({ writes: COUNT, reads: COUNT, commits: COUNT, registers: COUNT, behindCommits: COUNT }),
@@ -40,7 +44,7 @@ export interface RecorderOptions {
   readonly inboxPrefix?: string | undefined;
   /** The present members, the home first. */
   readonly members: readonly string[];
-  readonly stageAfterSilence?: StageAfterSilence;
+  readonly processOf?: ProcessOf;
   /** Receives new events ten times a second. */
   readonly onEvents: (events: readonly RecordedEvent[]) => void;
 }
@@ -51,12 +55,15 @@ export class Recorder {
   readonly #options: RecorderOptions;
   readonly #startMs = Date.now();
   readonly #chronicle: Chronicle;
+  readonly #holdings: Holdings;
   #events: RecordedEvent[] = [];
   #stop: (() => void) | undefined;
 
   constructor(options: RecorderOptions) {
     this.#options = options;
-    this.#chronicle = new Chronicle(options.stageAfterSilence ?? (() => 'down'));
+    this.#chronicle = new Chronicle(options.members, options.processOf);
+    const subjects = subjectsOf(options.prefix);
+    this.#holdings = new Holdings((member) => memberSource(options.connection, subjects, { member, epoch: NO_EPOCH }));
     this.header = {
       format: 'stele-recording',
       version: 1,
@@ -66,7 +73,7 @@ export class Recorder {
         'This is the real cluster. The page shows the messages that its members reported as sent and received.',
         `A cluster is too busy to show all of it, so members report at most ${TRACE_LIMITS.traceRegistersPerSecondMax} new registers a second. The numbers count everything.`,
         'A write takes a few milliseconds. The picture shows it up to a thousand times slower, one write after the other.',
-        'Greetings and other messages without a register are left out.',
+        'Heartbeats, and the messages with which a member catches up, are left out.',
       ],
     };
   }
@@ -76,9 +83,13 @@ export class Recorder {
     return this.#events;
   }
 
+  get isWatching(): boolean {
+    return this.#stop !== undefined;
+  }
+
   /** Starts to watch. */
   start(): void {
-    if (this.#stop !== undefined) return;
+    if (this.isWatching) return;
     const { connection, prefix, inboxPrefix } = this.#options;
     this.#chronicle.resume(sharedNow());
     const callback = (error: Error | null, { data }: Msg) => {
@@ -91,6 +102,7 @@ export class Recorder {
     const ask = () => {
       const watch: TraceRequest = { oneIn: oneInFor(this.#chronicle.operationsPerSecond) };
       send(connection, subjectsOf(prefix).watch, JSON.stringify(watch), { reply: subscription.getSubject() });
+      for (const member of this.#chronicle.serving) void this.#lookInto(member);
     };
     ask();
     const timers = [every(WATCH_LEASE_MS / 5, ask, ignore), every(REPORT_DELAY_MS, () => this.#tell(), ignore)];
@@ -111,9 +123,14 @@ export class Recorder {
     this.#chronicle.add(event);
   }
 
+  async #lookInto(member: string): Promise<void> {
+    for (const found of await this.#holdings.find(member)) this.add(found);
+  }
+
   #tell(): void {
     const events = this.#chronicle
       .upTo(sharedNow())
+      .filter((event) => this.#holdings.admit(event))
       .map((event) => ({ ...event, atMs: Math.round((event.atMs - this.#startMs) * 1_000) / 1_000 }));
     if (events.length === 0) return;
     this.#events.push(...events);

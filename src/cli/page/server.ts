@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import * as z from 'zod';
 import { BadInputError } from '../../common/contract/errors.ts';
-import type { Action, EarlierRegisters } from '../../common/formats/recording.ts';
+import type { Action, Answer, EarlierRegisters } from '../../common/formats/recording.ts';
 import { TRACE_LIMITS } from '../../common/formats/trace.ts';
 import { asError } from '../../common/thrown.ts';
 import { systemReason } from '../admin/files/system-reason.ts';
@@ -39,23 +39,24 @@ async function readBuiltPage(): Promise<string> {
 const ACTION_BYTES_MAX = 8_192;
 
 const ACTION: z.ZodType<Action> = z.object({
-  type: z.enum(['write', 'kill', 'restart', 'pause', 'resume', 'cut', 'heal']),
-  label: z.string(),
+  type: z.enum(['write', 'read', 'kill', 'restart', 'pause', 'resume', 'cut', 'heal']),
   target: z.string().exactOptional(),
   register: z.string().exactOptional(),
   value: z.string().exactOptional(),
+  opId: z.string().exactOptional(),
 });
 
 /**
  * Runs an action of a page on its cluster.
+ * @param record adds an event that no member can report, with the time of day.
+ * @returns the answer to a write or a read.
  * @throws SteleError with a sentence for the reader.
  */
-type Act = (action: Action) => Promise<void>;
+export type Act = (action: Action, record: Recorder['add']) => Promise<Answer | undefined>;
 
 export interface PageServer {
   /** The address, with the token behind the #. */
   readonly url: string;
-  readonly recorder: Recorder;
   close(): Promise<void>;
 }
 
@@ -84,13 +85,17 @@ export async function servePage(
       `event: greeting\ndata: ${JSON.stringify(greeting)}\n\ndata: ${JSON.stringify(recorder.events)}\n\n`,
     );
   };
-  /** The list under way, which all browsers share. */
+  /** The list that all browsers share. Only one that failed is made again, and only while nobody would see its reads. */
   let listing: Promise<EarlierRegisters> | undefined;
+  let hasFailed = false;
   const sendEarlier = async (response: ServerResponse) => {
-    listing ??= listEarlier(watched).finally(() => {
-      listing = undefined;
-    });
-    const body = JSON.stringify(await listing);
+    if (listing === undefined || (hasFailed && !recorder.isWatching)) {
+      hasFailed = false;
+      listing = listEarlier(watched);
+    }
+    const earlier = await listing;
+    hasFailed = earlier.problem !== undefined;
+    const body = JSON.stringify(earlier);
     response.writeHead(200, { ...SAFE, 'content-type': 'application/json' }).end(body);
   };
   const server = createServer((request, response) => {
@@ -112,7 +117,7 @@ export async function servePage(
       case 'GET /earlier':
         return void sendEarlier(response);
       case 'POST /act':
-        return void answerAction(request, response, act);
+        return void answerAction(request, response, act, recorder);
       default:
         return refuse(response, 404, 'There is nothing here. The page is at /.');
     }
@@ -127,7 +132,7 @@ export async function servePage(
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));
   };
-  return { url: `${origin}/#${token}`, recorder, close };
+  return { url: `${origin}/#${token}`, close };
 }
 
 const NO_TOKEN = 'Open the whole address that stele printed, with the part behind the #. It is new at each start.';
@@ -154,14 +159,19 @@ function isOurs({ headers }: IncomingMessage, host: string): boolean {
   return isIP(name) !== 0 || name === 'localhost' || name === host;
 }
 
-async function answerAction(request: IncomingMessage, response: ServerResponse, act: Act | undefined): Promise<void> {
+async function answerAction(
+  request: IncomingMessage,
+  response: ServerResponse,
+  act: Act | undefined,
+  recorder: Recorder,
+): Promise<void> {
   const { origin, host } = request.headers;
   if (act === undefined || (origin !== undefined && origin !== `http://${host}`)) {
     return refuse(response, 403, 'Nothing was done: only the page of "stele dev" itself may act on its cluster.');
   }
   try {
-    await act(ACTION.parse(JSON.parse(await bodyOf(request))));
-    response.writeHead(204, SAFE).end();
+    const answer = await act(ACTION.parse(JSON.parse(await bodyOf(request))), (event) => recorder.add(event));
+    response.writeHead(200, { ...SAFE, 'content-type': 'application/json' }).end(JSON.stringify({ answer }));
   } catch (error) {
     refuse(response, 400, asError(error).message);
   }

@@ -60,6 +60,14 @@ export type RecordedEvent = { readonly atMs: number } & (
   | { readonly type: 'saved'; readonly member: string; readonly registers: readonly RecordedRegister[] }
   /** The member learned that what it accepted was chosen. That costs no commit. */
   | { readonly type: 'learned'; readonly member: string; readonly register: string }
+  /** The page asked a member's store, and found a decision whose arrival nobody reported. Only of live recordings. */
+  | {
+      readonly type: 'found';
+      readonly member: string;
+      readonly register: string;
+      readonly ballot: BallotText;
+      readonly value: string;
+    }
   /** A majority has accepted the value, so it is final. */
   | { readonly type: 'chosen'; readonly register: string; readonly ballot: BallotText; readonly value: string }
   /**
@@ -70,13 +78,23 @@ export type RecordedEvent = { readonly atMs: number } & (
       readonly type: 'called';
       readonly id: string;
       readonly client: string;
-      readonly member: string;
+      /** Absent if the page reports its own call: NATS chooses the member. */
+      readonly member?: string;
       readonly operation: 'write' | 'read';
       readonly register: string;
       readonly value?: string;
+      /** Absent for reads, and from members of earlier releases. */
+      readonly opId?: string;
     }
   | { readonly type: 'returned'; readonly id: string; readonly outcome: string; readonly value?: string }
-  | { readonly type: 'state'; readonly member: string; readonly state: MemberStage; readonly reason?: string }
+  | {
+      readonly type: 'state';
+      readonly member: string;
+      readonly state: MemberStage;
+      readonly reason?: string;
+      /** Set if it serves, but says that it hears no majority. */
+      readonly lacksQuorum?: true;
+    }
   /** The member started or stopped taking writes, or deciding them in one round trip. */
   | {
       readonly type: 'charge';
@@ -84,7 +102,7 @@ export type RecordedEvent = { readonly atMs: number } & (
       readonly takesWrites: boolean;
       readonly oneRoundTrip?: boolean | undefined;
     }
-  /** No message passes between the two groups until they are healed. */
+  /** The first group is cut off from the second. It has all members that are cut off, so it replaces earlier cuts. */
   | { readonly type: 'cut'; readonly between: readonly [readonly string[], readonly string[]] }
   | { readonly type: 'healed' }
   | { readonly type: 'members'; readonly epoch: number; readonly members: readonly string[] }
@@ -96,7 +114,8 @@ export type RecordedEvent = { readonly atMs: number } & (
   | { readonly type: 'counted'; readonly members: Readonly<Record<string, MemberCounts>> }
 );
 
-export type MemberStage = 'down' | 'paused' | 'joining' | 'serving' | 'draining' | 'failed';
+/** `silent`: it has stopped reporting, and nothing tells why. */
+export type MemberStage = 'down' | 'paused' | 'silent' | 'joining' | 'serving' | 'draining' | 'failed';
 
 export interface MemberCounts {
   readonly writesPerSecond: number;
@@ -122,14 +141,23 @@ export interface Recording {
 
 /** An action of the reader on the cluster. */
 export interface Action {
-  readonly type: 'write' | 'kill' | 'restart' | 'pause' | 'resume' | 'cut' | 'heal' | 'wipe';
-  /** The text of the button: `Kill n1`. */
-  readonly label: string;
-  /** The member that it affects. Absent if it affects the whole cluster. */
+  readonly type: 'write' | 'read' | 'kill' | 'restart' | 'pause' | 'resume' | 'cut' | 'heal' | 'wipe';
+  /** The member that it affects. Absent for writes and reads. */
   readonly target?: string;
-  /** Only of writes, and filled in by the reader. */
+  /** Only of writes and reads. */
   readonly register?: string;
+  /** Only of writes. */
   readonly value?: string;
+  readonly opId?: string;
+}
+
+/** The answer of a running cluster to a write or a read of the page. */
+export interface Answer {
+  readonly outcome: 'won' | 'lost' | 'unknown' | 'decided' | 'empty' | 'unavailable' | 'refused';
+  /** The value of the register, if the answer has it. */
+  readonly value?: string;
+  /** Why it was refused. */
+  readonly reason?: string;
 }
 
 /**

@@ -47,6 +47,8 @@ export interface Report {
   readonly takesWrites: boolean;
   /** See `MemberStatus`. */
   readonly oneRoundTrip?: boolean | undefined;
+  /** See `Readiness.hasQuorum`. Absent from members of earlier releases. */
+  readonly hasQuorum?: boolean | undefined;
   /** Whether `behindCommits` covers every peer that is up. False if absent. */
   readonly isLagKnown?: boolean | undefined;
   /** The time of the report. Everything that was sampled before is in this report, or in an earlier one. */

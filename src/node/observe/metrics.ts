@@ -90,7 +90,8 @@ export class MemberMetrics {
     const writes = this.requests.answered('write');
     const reads = this.requests.answered('read');
     const totals = { writes, reads, commits, registers, behindCommits };
-    return { member, members, epoch, state, takesWrites, oneRoundTrip, isLagKnown, atMs, totals, samples };
+    const hasQuorum = this.#sources.hasQuorum();
+    return { member, members, epoch, state, takesWrites, oneRoundTrip, hasQuorum, isLagKnown, atMs, totals, samples };
   }
 
   #ofNats(): Metric[] {

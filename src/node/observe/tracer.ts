@@ -107,7 +107,7 @@ export class Tracer implements Tracing, StoreTracing {
     this.#calls += 1;
     const id = `${member}/${incarnation}/${this.#calls}`;
     const operation = proposal === undefined ? 'read' : 'write';
-    const written = proposal === undefined ? {} : { value: valueText(proposal) };
+    const written = proposal === undefined ? {} : { value: valueText(proposal), opId: proposal.opId };
     this.#record({ atMs: this.#nowMs, type: 'called', id, client: CLIENT, member, operation, register, ...written });
     return (result) => {
       const answer = 'decision' in result ? { value: valueText(result.decision.proposal) } : {};
