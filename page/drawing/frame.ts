@@ -24,7 +24,7 @@ const UNSEEN_MS = 10_000;
 /** Draws a recording at a moment. The same arguments give the same picture, whatever was drawn before. */
 export function frameAt({ header, events }: Recording, atMs: number, register?: string): Frame {
   const history = historyOf(events);
-  const sum = new Sum(header.members, register);
+  const sum = new Sum(header, register);
   for (const event of history.events) {
     if (event.atMs > atMs) break;
     sum.take(event);

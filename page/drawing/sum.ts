@@ -1,5 +1,5 @@
 import { majority } from '../../src/protocol/quorum.ts';
-import type { MemberCounts, MemberStage, RecordedEvent, RecordedRegister } from '../recording.ts';
+import type { MemberCounts, MemberStage, RecordedEvent, RecordedRegister, RecordingHeader } from '../recording.ts';
 import { type Request, Requests } from './requests.ts';
 
 /** What a member has said of itself. */
@@ -46,6 +46,7 @@ const STOPPED: readonly MemberStage[] = ['down', 'paused', 'failed'];
 /** What the events so far add up to. */
 export class Sum {
   readonly #register: string | undefined;
+  readonly #isComplete: boolean;
   #voters: readonly string[];
   #epoch = 0;
   readonly #members = new Map<string, KnownMember>();
@@ -55,7 +56,8 @@ export class Sum {
   #violation: Picture['violation'];
   #counts: Picture['counts'] = {};
 
-  constructor(members: readonly string[], register: string | undefined) {
+  constructor({ members, source }: RecordingHeader, register: string | undefined) {
+    this.#isComplete = source === 'simulated';
     this.#register = register;
     this.#voters = members;
     for (const id of members) this.#member(id);
@@ -75,11 +77,7 @@ export class Sum {
       serving: serving.length,
       hasMajority: voters.every(({ stage }) => stage === 'silent') ? undefined : hasMajority,
       calls,
-      // A register may have been decided while nobody watched. Then only a store or an answer shows it.
-      decided:
-        this.#chosen ??
-        all.find(({ held }) => held?.decided)?.held?.accepted?.value ??
-        calls.find(({ answer }) => answer !== undefined)?.answer,
+      decided: this.#chosen ?? (this.#isComplete ? undefined : decisionIn(all, calls)),
       violation: this.#violation,
       counts: this.#counts,
     };
@@ -155,4 +153,10 @@ export class Sum {
     this.#members.set(id, member);
     return member;
   }
+}
+
+/** Finds a decision that was made while nobody watched. Only a store or an answer shows it. */
+function decisionIn(members: readonly KnownMember[], calls: readonly Request[]): string | undefined {
+  const held = members.find((member) => member.held?.decided)?.held;
+  return held?.accepted?.value ?? calls.find(({ answer }) => answer !== undefined)?.answer;
 }

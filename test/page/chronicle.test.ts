@@ -51,3 +51,15 @@ test('the state of a process counts at once, and a late report does not undo it'
     { state: 'silent' },
   ]);
 });
+
+test('samples from before the page began to watch are left out', () => {
+  const chronicle = new Chronicle(['n1']);
+  const totals = { writes: 0, reads: 0, commits: 0, registers: 0, behindCommits: 0 };
+  const report = { member: 'n1', members: ['n1'], epoch: 0, state: 'serving', takesWrites: true, totals } as const;
+  chronicle.resume(10_000);
+  for (const atMs of [9_950, 10_050]) {
+    const samples = [{ atMs, type: 'learned', member: 'n1', register: 'a' }] as const;
+    chronicle.take({ ...report, atMs: atMs + 90, samples });
+  }
+  expect(chronicle.upTo(11_000).filter(({ type }) => type === 'learned')).toMatchObject([{ atMs: 10_050 }]);
+});

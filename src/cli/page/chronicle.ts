@@ -39,6 +39,8 @@ export class Chronicle {
   #voters: readonly MemberId[];
   #epoch = -1;
   #events: RecordedEvent[] = [];
+  /** The members that have not reported since watching began. */
+  #awaited = new Set<MemberId>();
   #countedMs = 0;
   /** The recent number of operations of clients in a second. */
   operationsPerSecond = 0;
@@ -62,6 +64,7 @@ export class Chronicle {
   resume(nowMs: number): void {
     this.#countedMs = 0;
     for (const member of this.#voters) this.#known(member);
+    this.#awaited = new Set(this.#members.keys());
     for (const known of this.#members.values()) known.heardMs = nowMs;
   }
 
@@ -82,6 +85,11 @@ export class Chronicle {
       this.#setStage(member, known, stage, atMs, stage === 'serving' && report.hasQuorum === false);
       this.#setLeader(member, known, report, atMs);
     }
+    // If another page was watching, the first report has samples from before, such as the reads of `listEarlier`.
+    if (!this.#awaited.delete(member)) this.#takeSamples(member, samples);
+  }
+
+  #takeSamples(member: MemberId, samples: Report['samples']): void {
     for (const sample of samples) {
       if (sample.type === 'out') this.#meeting.onSent(member, sample);
       else if (sample.type === 'in') this.#meeting.onReceived(member, sample);
