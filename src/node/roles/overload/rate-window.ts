@@ -14,9 +14,9 @@ import { batchBytesMaxOf, ENTRY_OVERHEAD_BYTES } from '../message-limits.ts';
 /** The smallest window. */
 const BATCHES_MIN = 1 / 16;
 /** The target in steps. An operation has its own, and may first wait for a batch and for a commit in progress. */
-const TARGET_STEPS = 2.5;
+const TARGET_STEPS = 3;
 /** The longest target, as a multiple of `operationTimeoutMs`. A longer step was a stall. */
-const TARGET_TIMEOUTS_MAX = 1.5;
+const TARGET_TIMEOUTS_MAX = 1.25;
 /** The time over which steps are averaged. */
 const STEPS_MS = 3_000;
 /** The most by which the window exceeds the work that was finished during one operation. */
