@@ -82,11 +82,11 @@ function mutationOf(name: string, part: Part): Step {
 /** Each of these keeps one processor busy, and has no bound in real time. */
 const SHARING: readonly Step[] = [
   { ...whole('explore', 90, read.search, newest('explore')), inputs: { entries: ['test/faults/explore/main.ts'] } },
-  timed('simulate', 20, read.simulation, newest('simulate', '--no-service')),
-  timed('simulate-library', 20, read.simulation, newest('simulate', '--service')),
+  timed('simulate', 10, read.simulation, newest('simulate', '--no-service')),
+  timed('simulate-library', 10, read.simulation, newest('simulate', '--service')),
   timed('simulate-regions', 10, read.simulation, newest('simulate', '--regions --no-service')),
   timed('simulate-regions-library', 10, read.simulation, newest('simulate', '--regions --service')),
-  timed('simulate-slow', 20, read.simulation, newest('simulate', '--slow')),
+  timed('simulate-slow', 10, read.simulation, newest('simulate', '--slow')),
   timed('simulate-minority', 10, read.simulation, newest('simulate', '--minority')),
   timed('simulate-tools', 10, read.simulation, newest('simulate', '--tools')),
   whole('simulate-one-fault', 45, read.simulation, newest('simulate', '--one-fault')),
@@ -94,17 +94,17 @@ const SHARING: readonly Step[] = [
   { ...timed('power-cut', 10, read.powerCuts, newest('power-cut')), once: '--minutes 1' },
   whole('power-cut-mistakes', 20, read.listedMistakes, newest('power-cut', '--controls')),
   mistakesOf('salvage', 60, APART.salvage, /the checker finds/),
-  { ...timed('middleware', 20, read.middleware, newest('test:middleware')), once: '--minutes 0' },
-  { ...timed('programs', 20, read.programs, newest('test:programs')), once: '--minutes 0' },
+  { ...timed('middleware', 10, read.middleware, newest('test:middleware')), once: '--minutes 0' },
+  { ...timed('programs', 10, read.programs, newest('test:programs')), once: '--minutes 0' },
   mistakesOf('programs-mistakes', 30, APART.programs, /the checker finds/),
-  timed('lead', 20, read.elections, newest('test:lead')),
+  timed('lead', 10, read.elections, newest('test:lead')),
   whole('lead-mistakes', 20, read.listedMistakes, newest('test:lead', '--mistakes')),
   ...Object.entries(PARTS).map(([name, part]) => mutationOf(name, part)),
 ];
 
 /** These give clusters of real processes bounds in real time, or measure their speed. */
 const ALONE: readonly Step[] = [
-  { ...timed('torture', 20, read.torture, newest('torture')), once: '--minutes 0' },
+  { ...timed('torture', 10, read.torture, newest('torture')), once: '--minutes 0' },
   mistakesOf('torture-mistakes', 25, APART.torture, /are found out/),
   whole('signals', 60, read.tests, newest('test:signals')),
   whole('extended', 30, read.tests, `${NEWEST} npx vitest run --project extended`),
@@ -122,8 +122,8 @@ const ALONE: readonly Step[] = [
   ),
   whole('traced', 20, read.tests, newest('test:traced')),
   whole('installs', 30, read.always('npm, pnpm and Yarn'), scripts.installs),
-  whole('deployments', 60, read.always('systemd and Compose'), `${scripts.deployments} systemd compose`),
-  whole('kubernetes', 25, read.always('the manual, on four nodes'), `${scripts.deployments} kubernetes`),
+  whole('deployments', 60, read.always('systemd and Compose'), newest('deployments', 'systemd compose')),
+  whole('kubernetes', 25, read.always('the manual, on four nodes'), newest('deployments', 'kubernetes')),
   whole('speed', 90, read.comparison, newest('bench', 'compare')),
 ];
 
