@@ -21,7 +21,8 @@ fail() {
 
 usage() { fail "Usage: sh ${0##*/} $1" 2; }
 
-# The seconds for one call. All other limits are multiples of it.
+# The seconds for one call. All other limits are multiples of it. By default a script waits ten minutes for a pod or a
+# member to reach a state. Work on files or a store gets two minutes, and one more for each 4 MiB.
 PATIENCE=${STELE_PATIENCE_SECONDS:-60}
 case $PATIENCE in 0* | *[!0-9]* | ??????*) fail "STELE_PATIENCE_SECONDS must be from 1 to 99999, not \"$PATIENCE\"." 2 ;; esac
 WAIT_SECONDS=$((10 * PATIENCE))
