@@ -8,6 +8,10 @@
 # of other clusters. DIRECTORY/latest leads to the newest. DIRECTORY/stele-backup.prom has the time of the last complete
 # set for Prometheus. See docs/OPERATIONS.md#scheduled-backups. It needs GNU coreutils, diff and flock.
 #
+# A set without the stream's backup gets a file `lacks-stream`. Members of 0.10.0 or earlier do not tell that there is a
+# stream while JetStream is down. A command is ended after STELE_PATIENCE_SECONDS, 60 by default, and as long again for each
+# 20,000 registers and each 4 MiB. A good run writes only to the standard output, so `>/dev/null` keeps cron quiet.
+#
 # Exit codes: 0 there is a new set; 1 there is none, and the earlier sets are unchanged; 2 bad usage; 3 the new set lacks
 # the stream.
 set -eu

@@ -30,7 +30,8 @@ arrays and objects than a value of that max_payload could have.
 A line such as {"retire":"ledger","before":"5000"} is a rule of \`stele retire\`. The import first
 retires those names in this cluster, for ever, and skips the registers that they cover. If that
 would erase registers of this cluster, it changes nothing unless you give --yes. This user then
-needs permission to publish on $RETIRE.register.@.<name>, and to list the registers.
+needs permission to publish on $RETIRE.register.@.<name>, and to list the registers. Rules that were
+added during the export come last, so an import from a pipe may write registers before it stops.
 
 A line is printed for each register that does not have the value of its line afterwards:
   conflict  it has another value, which stays (the same JSON in other bytes is the same value)

@@ -62,7 +62,10 @@ member can be behind, and an abandoned write leaves such a vote. But a decision 
 holds is lost, and its register can be written again.
 
 Learners are left out until they vote. An observer that is down counts as not compared, until you
-remove it. With groups, run it for the prefix of each group.
+remove it. With groups, run it for the prefix of each group. Retired names are left out.
+
+It prints every difference and lost decision, and 20 votes of each kind. --json lists up to 100,000
+of each, in "differences", "lost", "contradicted" and "undecided".
 
 Examples:
   stele members verify

@@ -18,6 +18,10 @@ that a member has caught up on. Only the whole address shows names and values: t
 is a token, which is new at each start. The connection is not encrypted, so reach the page of
 another machine through a tunnel, such as that of ssh -L.
 
+The page shows at most 8 new registers per second from each member, in the true order but with
+adjusted times. The server keeps 20,000 events, and serves 16 browsers. A member that stops reporting
+is shown as silent, whether or not its process runs.
+
 Examples:
   stele page
   stele page --nats nats://nats-1:4222 --http 127.0.0.1:8080
