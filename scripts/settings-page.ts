@@ -8,61 +8,61 @@ const SOURCE = fileURLToPath(new URL('../src/common/settings.ts', import.meta.ur
 
 /** When to change a setting. Nobody should need to change those that are not here. */
 const CHANGE: Partial<Record<SettingName, string>> = {
-  valueBytesMax: 'For larger values. Raise `max_payload` of the NATS servers too, to at least 4,096 bytes more.',
-  pendingOperationsMax: 'Lower it if members run out of memory before they refuse clients.',
-  pendingBytesMax: 'Lower it if members run out of memory before they refuse clients.',
-  operationTimeoutMs: 'Raise it if disks or the network need longer. Clients should keep trying for longer.',
+  valueBytesMax: 'Keep `max_payload` of the NATS servers at least 4,096 bytes higher.',
+  pendingOperationsMax: 'Lower it if members run out of memory under load.',
+  pendingBytesMax: 'Lower it for the same reason.',
+  operationTimeoutMs: "Raise it, and the clients' timeouts, for [slow disks or links](LIMITS.md#slow-members).",
   phaseTimeoutMs:
-    'Lower it to notice a lost message sooner. That also shrinks journal pages, background reads, and batches between regions. Slow disks need no change.',
-  chargeSilentMs: 'Raise it if writes move between members while all of them run.',
-  homeAwayMs: 'Set 0 to keep the writes at a home that is slow.',
+    'Lowering it also shrinks journal pages, background reads, and batches between regions. Slow disks need no change.',
+  chargeSilentMs: 'Raise it if the leader changes while all members run.',
+  homeAwayMs: 'Upgrades and rollbacks need no change.',
   heartbeatMs: 'Raise it with `peerSilentMs` if members pause for seconds.',
   peerSilentMs:
-    'Raise it if members are reported as down while they run. That also delays the move of requests away from a silent member.',
-  catchUpPercent: 'Raise it while a member has much to catch up with, if its processor is idle.',
-  drainTimeoutMs: 'Keep it below the time after which your system kills a process that it stops.',
-  decisionsBytesMax: 'Raise it if clients read the same old registers often, and there is memory.',
+    'Raise it if running members are reported as down. Requests then leave a [silent member](SERVICE.md#a-silent-member) later.',
+  catchUpPercent: 'Raise it if a member is far behind and its CPU is idle.',
+  drainTimeoutMs: 'Keep it below the time after which your supervisor kills the process.',
+  decisionsBytesMax: 'Raise it if clients often read the same old registers.',
 };
 
 const HEAD = `# Settings of a member
 
-Written from \`src/common/settings.ts\` by \`npm run docs\`.
-
-Give all members the same settings, and restart them one after the other:
+The defaults suit most clusters. To change a setting, give all members the same value, and restart
+them one after the other. Use a flag or a variable:
 
     stele node --data /var/lib/stele --setting operationTimeoutMs=3000 --setting phaseTimeoutMs=800
     STELE_SETTING=operationTimeoutMs=3000,phaseTimeoutMs=800 stele node --data /var/lib/stele
 
-A program that embeds a member passes them to \`createNode({ settings })\`. Every setting is a whole
-number from 1 on, in the unit that its name says; \`homeAwayMs\` can also be 0. With any other value,
-a member does not start. \`/status\` of a member shows the settings that differ from their defaults.
+An embedded member takes \`createNode({ settings })\`. A member's \`/status\` shows the settings that
+differ from their defaults.
+
+Every setting is a whole number in the unit that its name says. With a fraction, or a value out of
+range, the member does not start, and its error gives the range.
 `;
 
 /** The page of all settings, made from their rules and docstrings. */
 export function settingsPage(): string {
   const names = Object.keys(SETTING_SPECS) as SettingName[];
   const does = docstrings();
-  const row = (name: SettingName, ...more: string[]) => {
-    const { initial, max } = SETTING_SPECS[name];
-    const numbers = [initial, max].map((number) => number.toLocaleString('en'));
-    const cells = [`\`${name}\``, ...numbers, does.get(name) ?? '', ...more];
-    return `| ${cells.join(' | ')} |`;
-  };
-  const ofOperators = names.flatMap((name) => (CHANGE[name] === undefined ? [] : [row(name, CHANGE[name])]));
-  const others = names.filter((name) => CHANGE[name] === undefined).map((name) => row(name));
+  const initial = (name: SettingName) => SETTING_SPECS[name].initial.toLocaleString('en');
+  const rows = names
+    .filter((name) => CHANGE[name] !== undefined)
+    .map((name) => `| \`${name}\` | ${initial(name)} | ${does.get(name)} ${CHANGE[name]} |`);
+  const others = names.filter((name) => CHANGE[name] === undefined).map((name) => `- \`${name}\`: ${initial(name)}`);
   return `${HEAD}
 ## Settings for operators
 
-| setting | default | at most | what it is | when to change it |
-| --- | ---: | ---: | --- | --- |
-${ofOperators.join('\n')}
+The **leader** is the member that takes the writes. Normally that is the **home**, the first in the
+list of members.
+
+| setting | default | what it is, and when to change it |
+| --- | ---: | --- |
+${rows.join('\n')}
 
 ## Internal settings
 
-Change one of these only to measure its effect.
+Change these only to measure their effect. They are explained in
+[\`settings.ts\`](../src/common/settings.ts), from which \`npm run docs\` generates this page.
 
-| setting | default | at most | what it is |
-| --- | ---: | ---: | --- |
 ${others.join('\n')}
 `;
 }

@@ -1,30 +1,28 @@
 import ts from 'typescript';
 
 const LINE_MAX = 100;
-/** Every function throws this, as the head of the page says once. */
-const USUAL_THROW = /^BadInputError for (an )?invalid [a-z, ]+\.$/;
+const LIST = new Intl.ListFormat('en-GB');
 
 /**
- * Writes the docstring of a declaration as Markdown, without its example: the guides have those.
- * @param isBrief leaves out all paragraphs but the first.
+ * Writes the summary of a declaration as Markdown: the first paragraph of its docstring, and the names of its errors.
+ * Editors show the rest.
  */
-export function docstringOf(node: ts.Node, isBrief = false): string {
+export function docstringOf(node: ts.Node): string {
   const doc = ts.getJSDocCommentsAndTags(node).filter(ts.isJSDoc).at(-1);
-  if (doc === undefined) return '';
-  const text = (comment: ts.JSDoc['comment']) => ts.getTextOfJSDocComment(comment) ?? '';
-  const tags = (doc.tags ?? []).flatMap((tag) => {
-    const said = text(tag.comment);
-    if (ts.isJSDocParameterTag(tag)) return wrapped(`- \`${tag.name.getText()}\`: ${said}`, '  ');
-    if (tag.tagName.text === 'returns') return wrapped(`- Returns ${said}`, '  ');
-    if (tag.tagName.text === 'throws' && !USUAL_THROW.test(said))
-      return wrapped(`- Throws ${said.replace(/^(\w+Error)\b/, '`$1`')}`, '  ');
-    return [];
-  });
-  const paragraphs = text(doc.comment)
-    .split(/\n\n+/)
-    .slice(0, isBrief ? 1 : undefined)
-    .map((paragraph) => wrapped(paragraph));
-  return [...paragraphs, tags.join('\n').trimStart()].filter((part) => part !== '').join('\n\n');
+  const [summary = ''] = (ts.getTextOfJSDocComment(doc?.comment) ?? '').split(/\n\n+/);
+  const thrown = (doc?.tags ?? [])
+    .filter((tag) => tag.tagName.text === 'throws')
+    .flatMap((tag) => errorsIn(ts.getTextOfJSDocComment(tag.comment) ?? ''));
+  const errors = thrown.length === 0 ? '' : `Throws ${LIST.format(new Set(thrown))}.`;
+  return wrapped(`${summary} ${errors}`.trim());
+}
+
+/** Returns what a `@throws` tag names, without the reasons. The head of the page says that all throw `BadInputError`. */
+function errorsIn(tag: string): string[] {
+  const classes = /^\w+Error(?:(?:,| or) \w+Error)*/.exec(tag)?.[0].match(/\w+Error/g) ?? [];
+  const named = classes.filter((name) => name !== 'BadInputError').map((name) => `\`${name}\``);
+  const others = /the errors of (?:the handler, (?:and of )?)?(`[\w.]+`(?:(?:,| and) `[\w.]+`)*)/.exec(tag)?.[1];
+  return others === undefined ? named : [...named, `the errors of ${others}`];
 }
 
 /** Breaks a paragraph into lines. */

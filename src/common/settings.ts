@@ -2,26 +2,27 @@ import { BadInputError } from './contract/errors.ts';
 
 /** The settings of a member, all whole numbers: see `docs/SETTINGS.md`. */
 export interface Settings {
-  /** The largest value of a register. NATS `max_payload` limits it too. */
+  /** The largest value of a register. */
   readonly valueBytesMax: number;
-  /** Requests that may be under way or waiting at this member. Further ones are refused with 429. */
+  /** The most requests that may run or wait at a member. Further ones get 429. */
   readonly pendingOperationsMax: number;
-  /** The total bytes of the values of those requests. */
+  /** The most bytes of values in those requests. */
   readonly pendingBytesMax: number;
   /** The time after which a proposed write is `unknown`, and a read `unavailable`. The waits under overload follow it. */
   readonly operationTimeoutMs: number;
   /**
-   * The time in which a phase notices a lost message. Slow answers count however long they take. It is raised to eight
-   * round trips if the members are far apart.
+   * The time after which a member suspects that a message was lost.
+   *
+   * Slow answers count however long they take. It is raised to eight round trips if the members are far apart.
    */
   readonly phaseTimeoutMs: number;
   /** The interval at which a member asks the one before it in the list of members whether writes are taken. */
   readonly probeDelayMs: number;
-  /** How long the members before this one in the list may be silent until it takes the writes. */
+  /** The silence of the members before this one in the list, after which it acts as leader. */
   readonly chargeSilentMs: number;
   /**
-   * The time that the home may be away before its acting leader raises the floor, to write in one round trip. 0 for never;
-   * a home with a slow CPU or link then keeps the writes too.
+   * The time that the home may be away before the acting leader switches from two round trips a write to one. With 0 it
+   * never does, and **a home with a slow CPU or link no longer steps aside**.
    */
   readonly homeAwayMs: number;
   /** The time that the home holds back the notice that fast accepts were chosen, if no later fast accept carries it. */
@@ -62,9 +63,9 @@ export interface Settings {
   readonly peerSilentMs: number;
   /** The time that a starting member listens for another cluster on its prefix before it may serve. */
   readonly joinListenMs: number;
-  /** The share of its time that a member may spend on finding out what it missed. */
+  /** The share of its time that a member may spend on looking for missed decisions. */
   readonly catchUpPercent: number;
-  /** The time that a drain waits for requests under way. */
+  /** The time that a stopping member waits for requests under way. */
   readonly drainTimeoutMs: number;
   /** The size of the cache of decisions, in bytes of names and values. */
   readonly decisionsBytesMax: number;
