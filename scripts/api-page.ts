@@ -4,7 +4,11 @@ import { describe } from './api/declaration.ts';
 import { errorItem, typeItem } from './api/summary.ts';
 
 const ENTRIES = [
-  ['stele', 'src/index.ts', 'The library for services. [GUIDE.md](GUIDE.md) has examples.'],
+  [
+    'stele',
+    'src/index.ts',
+    'The library for services. [GUIDE.md](GUIDE.md) has examples. Names and values have [limits](SERVICE.md#limits).\nIn a `pattern`, `*` stands for one token, and `>` at the end for all that follow.',
+  ],
   ['stele/node', 'src/node/index.ts', 'A member in your own process. It exports the errors of `stele` too.'],
   [
     'stele/recipes',
@@ -20,9 +24,13 @@ const ENTRIES = [
 
 const HEAD = `# API
 
-Written from the docstrings by \`npm run docs\`. All fields are read-only, and every function throws a
-\`BadInputError\` for an invalid argument. The links under "Other types" lead to the declarations,
-which explain each field. The [rules for loops](#loops) are at the end.
+This page lists every export of the package, with the first paragraph of its docstring. Your editor
+shows the rest: the types and limits of parameters, when each error is thrown, and examples. Under
+"Other types", each link leads to a declaration that explains the fields. \`npm run docs\` generates
+the page.
+
+All fields are read-only, and every function throws a \`BadInputError\` for an invalid argument. The
+[rules for loops](#loops) are at the end.
 `;
 
 const LOOPS = `## Loops
@@ -93,7 +101,7 @@ export function apiPage(): string {
       if (ts.isClassDeclaration(declaration) && /(?<!^Stele)Error$/.test(exported)) {
         errors.push(errorItem(exported, declaration));
       } else if (isShownWhole(exported, declaration)) {
-        described.push(describe(exported, declaration, name === 'stele/recipes'));
+        described.push(describe(exported, declaration));
       } else types.push(typeItem(exported, declaration, !OPAQUE.includes(exported)));
     }
     const list = (title: string, items: string[]) => (items.length === 0 ? [] : [`### ${title}`, items.join('\n')]);

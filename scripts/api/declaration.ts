@@ -1,38 +1,27 @@
 import ts from 'typescript';
 import { docstringOf, wrapped } from './docstring.ts';
 
-/**
- * Writes an exported declaration as Markdown: its docstring, and its code without bodies.
- * @param isBrief whether another page has the rest of the docstring: see `docstringOf`.
- */
-export function describe(name: string, node: ts.Declaration, isBrief: boolean): string {
-  const docstring = docstringOf(node, isBrief);
-  if (ts.isFunctionDeclaration(node)) return section([`### ${name}`, code(signatureOf(node)), docstring]);
+/** Writes an exported declaration as Markdown: its signature or its members, with the summaries of their docstrings. */
+export function describe(name: string, node: ts.Declaration): string {
   // The heading of an options type already says what its docstring begins with.
-  const parts = [`### ${name}`, docstring.replace(/^The options of `\w+`\.\s*/, '')];
-  if (!ts.isInterfaceDeclaration(node) && !ts.isClassDeclaration(node)) return section([...parts, code(textOf(node))]);
+  const docstring = docstringOf(node).replace(/^The options of `[\w.]+`\.\s*/, '');
+  if (ts.isFunctionDeclaration(node)) return section([`### ${name}`, span(callOf(node)), docstring]);
+  if (ts.isTypeAliasDeclaration(node))
+    return section([`### ${name}`, span(textOf(node.type).replace(/;$/, '')), docstring]);
+  if (!ts.isInterfaceDeclaration(node) && !ts.isClassDeclaration(node)) throw new Error(`Cannot describe ${name}.`);
   const members = [...node.members].filter((member) => isOfUse(member, name));
-  const methods = members.filter((member) => ts.isMethodSignature(member) || ts.isMethodDeclaration(member));
-  const fields = members.filter((member) => !methods.includes(member as (typeof methods)[number]));
-  const bases = (node.heritageClauses ?? []).flatMap(({ types }) => types.map((base) => `\`${base.getText()}\``));
-  const extended = bases.length === 0 ? '' : `Extends ${bases.join(', ')}.`;
-  // A type with a few short methods is one list; one with much to say of each has a section for each.
-  if (methods.every((method) => docstringOf(method).length < 200)) {
-    return section([...parts, extended, members.map(memberItem).join('\n')]);
-  }
-  const each = [...new Set(methods.map((method) => method.name.getText()))].flatMap((method) => {
-    const overloads = methods.filter((one) => one.name.getText() === method);
-    return [`#### ${name}.${method}`, ...overloads.flatMap((one) => [code(signatureOf(one)), docstringOf(one)])];
-  });
-  return section([...parts, extended, fields.map(memberItem).join('\n'), ...each]);
+  const bases = (node.heritageClauses ?? []).flatMap(({ types }) => types.map((base) => base.expression.getText()));
+  const extended = bases.length === 0 ? '' : `Extends ${bases.map(span).join(', ')}.`;
+  return section([`### ${name}`, wrapped(`${docstring} ${extended}`.trim()), members.map(memberItem).join('\n')]);
 }
 
 function section(parts: readonly string[]): string {
   return parts.filter((part) => part !== '').join('\n\n');
 }
 
-function code(text: string): string {
-  return `\`\`\`ts\n${text}\n\`\`\``;
+/** A template literal type has backticks of its own. */
+function span(code: string): string {
+  return code.includes('`') ? `\`\` ${code} \`\`` : `\`${code}\``;
 }
 
 /** Leaves out what is private or always undefined, and how errors are made. */
@@ -43,24 +32,46 @@ export function isOfUse(member: ts.ClassElement | ts.TypeElement, owner: string)
 }
 
 /** Writes a member as an item of a list: its declaration, then its docstring. */
-export function memberItem(member: ts.Node): string {
-  const text = ts.isClassElement(member) ? signatureOf(member) : textOf(member);
-  const inOneLine = text
-    .slice(0, -1)
-    .replaceAll(/\(\n\s*/g, '(')
-    .replaceAll(/,\n\s*\)/g, ')');
-  const docstring = docstringOf(member, true).replaceAll('\n- ', ' ');
-  // A template literal type has backticks of its own.
-  const span = inOneLine.includes('`') ? `\`\` ${inOneLine} \`\`` : `\`${inOneLine}\``;
-  return wrapped(`- ${span}${docstring === '' ? '' : `: ${docstring}`}`, '  ');
+export function memberItem(member: ts.ClassElement | ts.TypeElement): string {
+  const docstring = docstringOf(member);
+  const text = ts.isFunctionLike(member) ? callOf(member) : fieldOf(member);
+  return wrapped(`- ${span(text)}${docstring === '' ? '' : `: ${docstring}`}`, '  ');
 }
 
-/** The text of a declaration up to its body. */
-function signatureOf(node: ts.Node): string {
-  const { body } = node as ts.FunctionLikeDeclaration;
-  const text = node.getSourceFile().text.slice(node.getStart(), body?.pos ?? node.end);
-  // The type of a parameter that is taken apart lists its fields.
-  return asShown(text.replace(/\(\{\n.*\n\}: /s, '(options: '));
+/** Writes a field with its type. A function shows only the names of its parameters. */
+function fieldOf(member: ts.ClassElement | ts.TypeElement): string {
+  let { type } = member as ts.PropertySignature;
+  if (type && ts.isUnionTypeNode(type) && type.types.length === 2 && type.types[1]?.getText() === 'undefined') {
+    [type] = type.types;
+  }
+  if (type && ts.isParenthesizedTypeNode(type)) type = type.type;
+  if (type === undefined || !ts.isFunctionTypeNode(type)) return textOf(member).replace(/;$/, '');
+  return `${member.name?.getText()}${(member as ts.PropertySignature).questionToken ? '?' : ''}(${parametersOf(type)})`;
+}
+
+/** Writes a call with the names of its parameters, and the type of its result. */
+function callOf(node: ts.SignatureDeclaration): string {
+  if (ts.isConstructorDeclaration(node)) return `new ${node.parent.name?.text}(${parametersOf(node)})`;
+  const isStatic = ts.getCombinedModifierFlags(node) & ts.ModifierFlags.Static;
+  const parameters = ts.isGetAccessor(node) ? '' : `(${parametersOf(node)})`;
+  // The result of a middleware's factory is a function that only its framework calls.
+  const result =
+    node.type === undefined || ts.isFunctionTypeNode(node.type) ? '' : `: ${textOf(node.type).replace(/;$/, '')}`;
+  return `${isStatic ? 'static ' : ''}${node.name?.getText()}${parameters}${result}`;
+}
+
+/** Only options have their type, because the page lists its fields under that name. */
+function parametersOf({ parameters }: ts.SignatureDeclaration): string {
+  return parameters
+    .filter(({ name }) => name.getText() !== 'this')
+    .map(({ name, type, dotDotDotToken, questionToken, initializer }) => {
+      const shown = `${dotDotDotToken ? '...' : ''}${ts.isIdentifier(name) ? name.text : 'options'}`;
+      const optional = questionToken || initializer ? '?' : '';
+      if (shown !== 'options' || type === undefined) return shown + optional;
+      const typeName = ts.isTypeReferenceNode(type) && type.typeName.getText();
+      return `options${optional}: ${typeName && typeName !== 'Pick' ? typeName : textOf(type).replace(/;$/, '')}`;
+    })
+    .join(', ');
 }
 
 export function textOf(node: ts.Node): string {

@@ -69,8 +69,10 @@ export interface RegistersOptions {
   readonly timeoutMs?: number;
   /**
    * The time after which a request is sent again. A later answer to it still counts. By default 1,000 ms, and 800 ms
-   * for the first attempt while answers are quick. Under overload it can double. Unless it is set, a request is
-   * also sent again as soon as a much quicker, later one has overtaken it.
+   * for the first attempt while answers are quick.
+   *
+   * Under overload it can double. Unless it is set, a request is also sent again as soon as a much quicker, later one
+   * has overtaken it.
    */
   readonly tryTimeoutMs?: number;
   /** The size of the cache of decided registers, in bytes. No cache by default. */
@@ -109,7 +111,11 @@ export interface ListOptions extends CallOptions {
   readonly values?: boolean | undefined;
   /** The most registers to list: 1 or more. All by default. */
   readonly limit?: number | undefined;
-  /** Lists only the names that sort after this one. It need not exist, or match the pattern. `null` counts as none. */
+  /**
+   * Lists only the names that sort after this one.
+   *
+   * It need not exist, or match the pattern. `null` counts as none.
+   */
   readonly after?: string | undefined;
 }
 
@@ -131,8 +137,10 @@ export interface RetireOptions extends CallOptions {
   /** Makes the members keep a time mark this far behind the present, such as `'7d'`. `'forever'` stops the mark. */
   readonly keep?: string;
   /**
-   * The sender, for the members' logs and `stele retired`: 1 to 100 printable ASCII characters. It is kept for ever, and
-   * nobody checks it. By default they record the connection's inbox prefix, if it has one.
+   * The sender, for the members' logs and `stele retired`: 1 to 100 printable ASCII characters. It is kept for ever,
+   * and nobody checks it.
+   *
+   * By default they record the connection's inbox prefix, if it has one.
    */
   readonly by?: string | undefined;
   /** Whether to count the covered registers and look for likely mistakes only, and change nothing. */
@@ -175,8 +183,10 @@ export interface DecisionsOptions {
   readonly ack?: 'auto' | 'manual' | undefined;
   /**
    * The most decisions that all loops of a `durable` together hold without an acknowledgement: 1 to 100,000. At this
-   * limit they wait. It changes a known `durable` too, and stays for later loops. Without it the limit is 1,000, and a
-   * loop that waits there and acknowledges nothing for 20 seconds warns once.
+   * limit, 1,000 by default, they wait.
+   *
+   * It changes a known `durable` too, and stays for later loops. Without it, a loop that waits at the limit and
+   * acknowledges nothing for 20 seconds warns once.
    */
   readonly unacknowledgedMax?: number | undefined;
   /** Ends the loop, which throws its reason. */

@@ -47,8 +47,9 @@ export interface ListedOutcome {
 /** The items of `list`, for one loop. */
 export interface Listing<Item> extends AsyncIterable<Item> {
   /**
-   * Returns whether a register follows the last one that the loop got. Unless the list has reached its end, it asks the
-   * members, and throws the errors of `list`.
+   * Returns whether a register follows the last one that the loop got.
+   *
+   * Unless the list has reached its end, it asks the members, and throws the errors of `list`.
    */
   hasMore(): Promise<boolean>;
 }

@@ -29,11 +29,11 @@ export type Many<Item> = Iterable<Item> | AsyncIterable<Item>;
 
 /**
  * Write-once registers over NATS. This is the part of a `RegisterClient` that most recipes need, and that a test double
- * provides.
+ * provides. Disposing of them waits for running handlers and jobs, so never await it inside one.
  *
- * Disposing of them ends all watches, readers of the stream and waits within a second, and leaves the connection open.
- * While that is open, it also waits for running handlers and jobs, as `drainIdempotency` does. So do not await it inside
- * one: it would wait for itself, for about 30 seconds.
+ * It waits as `drainIdempotency` does, and only while the connection is open. A handler would wait for itself, for
+ * about 30 seconds. Disposing also ends all watches, readers of the stream and waits within a second, and leaves the
+ * connection open.
  */
 export interface Registers<Input = unknown, Value = unknown> extends AsyncDisposable {
   /**
@@ -100,8 +100,10 @@ export interface Registers<Input = unknown, Value = unknown> extends AsyncDispos
   readMany(names: Many<string>, options?: CallOptions): AsyncIterable<ReadOutcome<Value> | FailedOutcome>;
 
   /**
-   * Waits until a register is decided. Also reads it every five seconds and after each reconnect, so it misses
-   * nothing. You can ignore the promise: it never causes an unhandled rejection.
+   * Waits until a register is decided.
+   *
+   * Also reads it every five seconds and after each reconnect, so it misses nothing. You can ignore the promise: it
+   * never causes an unhandled rejection.
    * @throws WaitTimeoutError after `timeoutMs`. An aborted signal throws its reason.
    * @throws the errors of `read`, except UnavailableError.
    * @example
@@ -110,9 +112,11 @@ export interface Registers<Input = unknown, Value = unknown> extends AsyncDispos
   waitFor(name: string, options?: WaitOptions): Promise<Decided<Value>>;
 
   /**
-   * Yields new decisions, usually once each. Old ones come again when the members fill a stream of decisions. After a
-   * lost connection, across a cut link or in a slow loop some can be missing, which an item of type `gap` reports.
-   * Test `type` first.
+   * Yields new decisions, usually once each, and an item of type `gap` when it notices that some may be missing. Test
+   * `type` first. It does not notice every loss: use `decisions` if you must miss none.
+   *
+   * Decisions can be missing after a lost connection, across a cut link or in a slow loop. Old ones come again when the
+   * members fill a stream of decisions.
    * @param pattern a name, with `*` for one token and `>` at the end for all that follow. All registers by default.
    * @throws BadInputError for an invalid pattern. The loop throws a RefusedError if NATS forbids it or the connection
    * is closed.
@@ -150,9 +154,10 @@ export interface Registers<Input = unknown, Value = unknown> extends AsyncDispos
   mirror(pattern?: string, options?: MirrorOptions): Promise<Registers<Input, Value>>;
 
   /**
-   * Returns the registers at or below a name, with values of one type. Writing a value whose stored form does not
-   * match the schema throws a BadInputError with `issues`, and reading one a ValueError with its `bytes`. A write that
-   * leaves a generated default to the schema is refused too.
+   * Returns the registers at or below a name, with values of one type. Writing a value whose stored form does not match
+   * the schema throws a BadInputError with `issues`, and reading one a ValueError with its `bytes`.
+   *
+   * A write that leaves a generated default to the schema is refused too.
    * @param schema any Standard Schema, such as one of zod, valibot or arktype. Registers hold its input, and reads
    * return its output.
    * @example
@@ -221,8 +226,10 @@ export interface ClientMethods<Input = unknown, Value = unknown> {
    */
   retire(name: string, options?: RetireOptions & { readonly dryRun?: false | undefined }): Promise<RetireOutcome>;
   /**
-   * Counts the registers that a rule would retire, says what looks wrong, and changes nothing. It needs the right to list
-   * them, and throws the errors of `list`. For a time mark it also asks the members, if this user may retire.
+   * Counts the registers that a rule would retire, says what looks wrong, and changes nothing.
+   *
+   * It needs the right to list them, and throws the errors of `list`. For a time mark it also asks the members, if this
+   * user may retire.
    * @example
    * const { covered, warnings = [] } = await registers.retire('pay', { keep: '7d', dryRun: true });
    */

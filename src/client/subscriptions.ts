@@ -22,8 +22,9 @@ export interface Watch<Value = unknown> extends Subscription<WatchItem<Value>> {
 /** The stream of decisions. After `stop`, the loop gets no more, and those without an acknowledgement come again. */
 export interface Decisions<Value = unknown> extends Subscription<KeptDecision<Value>> {
   /**
-   * Ends the loop, but keeps its decisions until each has its `ack` or `nak`, and resolves then. `stop` cuts a drain
-   * short; an aborted signal or a closed connection rejects it.
+   * Ends the loop, but keeps its decisions until each has its `ack` or `nak`, and resolves then.
+   *
+   * `stop` cuts a drain short; an aborted signal or a closed connection rejects it.
    */
   drain(): Promise<void>;
 }

@@ -40,8 +40,9 @@ export type { SteleNode } from './stele-node.ts';
 export interface NodeOptions<Nats extends GivenConnection = GivenConnection> {
   /**
    * The connection to NATS, of `nats` 2 or `@nats-io/transport-node` 3, which the caller owns. Make it with
-   * `maxReconnectAttempts: -1, ignoreAuthErrorAbort: true`. A connection that may give up on NATS would end the member,
-   * so it is reported as `trouble` at the start.
+   * `maxReconnectAttempts: -1, ignoreAuthErrorAbort: true`.
+   *
+   * A connection that may give up on NATS would end the member, so it is reported as `trouble` at the start.
    */
   readonly nats: Nats;
   /** The directory that `stele init` or `initStore` made for this member. */
@@ -58,13 +59,16 @@ export interface NodeOptions<Nats extends GivenConnection = GivenConnection> {
   /** Settings that differ from the defaults. An undefined one keeps its default. */
   readonly settings?: { readonly [Name in keyof Settings]?: number | undefined };
   /**
-   * Runs an observer, which answers reads and has no vote. It asks the members for registers that it does not know to
-   * be decided. It needs a store made by `stele init --learner`. `false` by default.
+   * Runs an observer, which answers reads and has no vote, on a store made by `stele init --learner`. `false` by
+   * default.
+   *
+   * It asks the members for registers that it does not know to be decided.
    */
   readonly observer?: boolean;
   /**
-   * Receives the progress of opening the store. This takes long only for a large store that is migrated or lost its
-   * index.
+   * Receives the progress of opening the store.
+   *
+   * This takes long only for a large store that is migrated or lost its index.
    */
   readonly onProgress?: (progress: OpenProgress) => void;
   /** Receives each rule of retirement once the store has applied it, and once it has erased. Moves of marks are left out. */

@@ -5,8 +5,9 @@ import { assertCount, refuse } from './arguments.ts';
 export type Fate = 'committed' | 'aborted';
 
 /**
- * Ends a transaction of several services. Commits it once all of them have prepared, or aborts it if one failed to. A
- * transaction that was already aborted stays aborted.
+ * Ends a transaction of several services. Aborts it if `prepared` rejects, or gives `false`, a `Response` that is not
+ * `ok` or a rejection of `allSettled`. Any other value commits it. A transaction that was already aborted stays
+ * aborted.
  *
  * It does not prepare or undo anything. Each service must save its part before it reports that it is prepared, and keep
  * the part and its locks until it knows the outcome. The parts do not become visible at the same time.

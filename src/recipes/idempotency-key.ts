@@ -24,8 +24,10 @@ type Persist = (write: () => Promise<WriteOutcome>) => Promise<WriteOutcome>;
 const unwrittenOf = new WeakMap<Registers, LRUCache<string, { readonly result: unknown }>>();
 
 /**
- * Runs a handler under an idempotency key, in one of all calls with that key. The others wait, and get its result. The
- * result is in the register `key`, and the claims are below `<key>.claim`.
+ * Runs a handler under an idempotency key, in one of all calls with that key. The others wait for its result, 60
+ * seconds by default. The handler can run again after an error or a crash.
+ *
+ * The result is in the register `key`, and the claims are below `<key>.claim`.
  *
  * If the handler throws, the next call runs it again. So it does after 30 seconds if the runner has died or is cut off,
  * and after an hour if the handler has not ended. So pass the key to the systems that the handler changes. Use a new key

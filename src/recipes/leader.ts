@@ -29,8 +29,11 @@ async function latestFrom(registers: Registers, election: string, from: number):
 }
 
 /**
- * Elects the leader of the next epoch. One candidate wins, and all of them get the same term. If that epoch is
- * retired, it returns the latest term; if all terms are, it elects the leader of the first epoch that is not.
+ * Elects the leader of the next epoch. One candidate wins, and all of them get the same term. Use a new `candidate` for
+ * each start of a process.
+ *
+ * If that epoch is retired, it returns the latest term; if all terms are, it elects the leader of the first epoch that
+ * is not.
  *
  * It does not detect the failure of a leader, and does not wait for its lease: `lead` does both. The old
  * leader may continue until it learns of the new term. So each system that a leader changes must store the highest

@@ -25,12 +25,14 @@ type Persist = <Outcome>(write: () => Promise<Outcome>) => Promise<Outcome>;
 const OUTAGE_WAIT_MS = 30_000;
 
 /**
- * Runs a job at most once. The first caller runs it. The others wait for its result, or get an error with the message
- * of its error. The registers are `<job>.started`, with the name of the worker, and `<job>.ended`. A result
- * that is bytes is in `<job>.ended.bytes`.
+ * Runs a job at most once. The first caller runs it, and the others wait for its result or error. If that caller dies,
+ * the job is not run again. After an `UnknownOutcomeError`, call again in the same process.
  *
- * If the worker dies, the job is not run again, and the other callers time out. To give up such a job, write
- * `{ error: 'given up' }` to `<job>.ended`. If the worker is still alive, it gets that error too.
+ * The registers are `<job>.started`, with the name of the worker, and `<job>.ended`. A result that is bytes is in
+ * `<job>.ended.bytes`.
+ *
+ * If the worker dies, the other callers time out. To give up such a job, write `{ error: 'given up' }` to
+ * `<job>.ended`. If the worker is still alive, it gets that error too.
  *
  * A worker keeps trying to write the end for as long as its connection is open. Its call waits 30 seconds for that,
  * or about three on registers in memory. Disposing of the registers waits for a job until it is 30 seconds old.

@@ -13,8 +13,9 @@ export interface LogEntry<Entry> {
 }
 
 /**
- * A log that many processes append to and read in the same order. Each position is a register, `<name>.<position>`. If
- * a process dies during an append, the next user of the log closes the holes that it left.
+ * A log that many processes append to and read in the same order. Each position is a register, `<name>.<position>`.
+ *
+ * If a process dies during an append, the next user of the log closes the holes that it left.
  *
  * Appends are not exactly once: after an error some entries may be in the log, and a retry may duplicate them, so give
  * each an id. With concurrent appends, the entries of one call may be separated and reordered.
@@ -36,8 +37,10 @@ export class SharedLog<Entry> {
   }
 
   /**
-   * Appends entries after those of all earlier calls, and returns their positions. Concurrent calls share their writes.
-   * Readers get the stored form, in which a `Date` is text.
+   * Appends entries after those of all earlier calls, and returns their positions. A retry after an error can duplicate
+   * them.
+   *
+   * Concurrent calls share their writes. Readers get the stored form, in which a `Date` is text.
    * @throws BadInputError if `write` would refuse an entry. Nothing is appended then.
    * @throws UnknownOutcomeError if an outage ends the call, and some of its entries may be in the log.
    */

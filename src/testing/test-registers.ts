@@ -37,8 +37,9 @@ export interface TestRegisters extends RegisterClient {
 
   /**
    * Lets time pass at once, as if the machine had slept: leases end, and names under a `keep` expire. It moves the
-   * members' clocks, and `Date` and `performance.now()` of this process until the registers are disposed of. It fires no
-   * timers of the test, and needs no fake ones.
+   * members' clocks, and `Date` and `performance.now()` of this process until the registers are disposed of.
+   *
+   * It fires no timers of the test, and needs no fake ones.
    * @throws BadInputError unless the duration is a whole number from 0 to a hundred years.
    * @example
    * await registers.passTime(2 * 24 * 3_600_000);

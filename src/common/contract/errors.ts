@@ -76,8 +76,9 @@ export class ValueError extends SteleError {
 }
 
 /**
- * The service or NATS refused the call, and it started nothing. `isRetryable` says whether to send it again later. A
- * write with the same `opId` that another call has sent may still take effect.
+ * The service or NATS refused a request, which had no effect. **A recipe can throw this after its work has run**, if
+ * the write of the result is refused; the message then says so. `isRetryable` says whether to try again later. A write
+ * with the same `opId` that another call has sent may still take effect.
  */
 export class RefusedError extends SteleError {
   static override readonly code = 'STELE_REFUSED';
@@ -97,8 +98,9 @@ export class RefusedError extends SteleError {
 }
 
 /**
- * The name is retired: it can never be written or read again, and any value that it had is gone. This is not a
- * `RefusedError`, because it does not say that the register was never written.
+ * The name is retired: it can never be written or read again, and any value that it had is gone.
+ *
+ * This is not a `RefusedError`, because it does not say that the register was never written.
  */
 export class RetiredError extends SteleError {
   static override readonly code = 'STELE_RETIRED';

@@ -12,8 +12,9 @@ const UNESCAPED = /[.!~*'()]/g;
 const LONE_SURROGATE = /\p{Cs}/u;
 
 /**
- * Turns any text into one token of a register's name. Different texts get different tokens, also `Ada` and `ada`. No
- * mark of retirement takes such a token for a number or a time.
+ * Turns any text into one token of a register's name. Different texts get different tokens, also `Ada` and `ada`.
+ *
+ * No mark of retirement takes such a token for a number or a time.
  * @param text `A-Z a-z 0-9 _ -` stay as they are, and every other byte of its UTF-8 takes three characters.
  * @throws BadInputError if the token would be longer than a name, or the text has half of a surrogate pair.
  * @example

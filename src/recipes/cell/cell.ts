@@ -89,9 +89,9 @@ export class Cell<Value> {
   }
 
   /**
-   * Changes the value atomically, and returns the new one.
-   * @param change gets a copy of the value, and returns the next. It may run several times, also on values that are out
-   * of date, so it must have no effects. If it throws for the current value, so does the call.
+   * Changes the value atomically, and returns the new one. `change` may run several times, so it must have no effects.
+   * @param change gets a copy of the value, and returns the next. It can get values that are out of date.
+   * If it throws for the current value, so does the call.
    * @throws BadInputError if `change` returns a promise, `undefined`, or another value that `compareAndSet` refuses.
    */
   async update(change: (value: Value | undefined) => Value, options: CellOptions = {}): Promise<Value> {
@@ -121,8 +121,9 @@ export class Cell<Value> {
   }
 
   /**
-   * Erases the versions below one, and all names below those, for ever. It needs the right to retire. A cell takes one of
-   * the cluster's rules, however often it is trimmed.
+   * Erases the versions below one, and all names below those, for ever. It needs the right to retire.
+   *
+   * A cell takes one of the cluster's rules, however often it is trimmed.
    * @param before the latest version by default.
    * @throws BadInputError if `before` is past the latest version.
    * @throws the errors of `RegisterClient.retire`. Calling again is safe.

@@ -1,7 +1,7 @@
 import { badOption, type IdempotencySettings, parseSettings } from '../idempotent/options.ts';
 import type { HttpResponse } from './responses.ts';
 
-/** The options of all middleware. `Args` is what its functions get: the request, in the form of the framework. */
+/** The options of all middleware. Its functions get the request of the framework, as `Args`. */
 export interface HttpIdempotencyOptions<Args extends unknown[]> extends IdempotencySettings {
   /** Returns the identity of the caller, which you have authenticated before. */
   readonly callerOf: (...request: Args) => string | Promise<string>;

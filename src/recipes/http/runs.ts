@@ -11,8 +11,9 @@ interface HeldKey {
 const runs = new WeakMap<object, { readonly run: IdempotentRun; readonly held: HeldKey[] }>();
 
 /**
- * Returns the `id`, `attempt` and `signal` of a request that has passed the middleware. One that just runs, without a key or
- * with a safe method, has a random id, and a signal that never aborts.
+ * Returns the `id`, `attempt` and `signal` of a request that has passed the middleware.
+ *
+ * One that just runs, without a key or with a safe method, has a random id, and a signal that never aborts.
  * @param request the request of Express or Fastify, or the context of Hono.
  * @example
  * await bank.charge(request.body, { idempotencyKey: idempotentRunOf(request).id });

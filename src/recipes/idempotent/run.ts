@@ -13,7 +13,7 @@ import {
 
 /**
  * Runs a handler for an idempotency key, in one of all calls with that key. The others get its result. If the runner
- * dies or throws, a later call takes over once the lease has ended.
+ * dies or throws, a later call runs the handler again once the lease has ended.
  *
  * A running handler keeps its key, for `leaseMsMax` at most. One that is cut off or paused for `leaseMs` can lose it, and
  * then its `signal` aborts. So fence its effects with `attempt`, or deduplicate them by `id`.
