@@ -1,4 +1,4 @@
-/** A word of the page, with the meaning that docs/CONCEPTS.md gives it. */
+/** A word of the page, with the meaning that the glossary of docs/README.md gives it. */
 export interface Term {
   readonly word: string;
   readonly meaning: string;

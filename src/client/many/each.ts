@@ -14,6 +14,10 @@ interface EachOptions {
 
 /**
  * Runs an operation for each item, many at once, and yields their outcomes in the order of the items.
+ *
+ * In an outage, 2,000 small operations fail within about three timeouts. Large reads take a few more, and one for each
+ * 16 MiB. After an outage the waiting operations start slowly, and one that has only waited behind the others gets a
+ * new timeout. Those that were sent during the outage can still fail just after it.
  * @param nameOf returns the name to report for an item that failed.
  */
 export async function* eachOf<Item, Outcome>(
