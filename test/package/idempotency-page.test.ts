@@ -6,7 +6,6 @@ import { blocksOf, readPage } from '../docs/page.ts';
 import { createProject, type Project } from './project.ts';
 
 const PAGE = 'docs/IDEMPOTENCY.md';
-const [expressService = '', jestTest = ''] = blocksOf(PAGE, 'js');
 
 async function projectWith(packages: readonly string[]): Promise<Project> {
   const project = await createProject();
@@ -30,11 +29,10 @@ test('the Fastify example passes its test under Vitest, and IDEMPOTENCY.md compi
   expect(project.compile(['page.ts'], { module: ts.ModuleKind.NodeNext })).toEqual([]);
 });
 
-test('the Express service of IDEMPOTENCY.md passes its test under Jest', async () => {
+test('the Express example passes its test under Jest', async () => {
   const project = await projectWith(['express']);
   await project.linkJest();
   await project.write('package.json', JSON.stringify({ name: 'project', private: true }));
-  await project.write('service.js', expressService);
-  await project.write('service.test.js', jestTest);
+  for (const file of ['service.js', 'service.test.js']) await project.write(file, readPage(`examples/express/${file}`));
   expect(await printedBy(project, 'node_modules/jest/bin/jest.js')).toMatch(/Tests: +1 passed/);
 });

@@ -8,7 +8,17 @@ import { type Mutex, mutexUntil } from './mutex.ts';
 import { endingOf, KITS, leavesDoubt, type Scenario } from './scenario.ts';
 import { collectTimers, LEASE_MS } from './timers.ts';
 
-/** The properties of IDEMPOTENCY.md. */
+/**
+ * The properties of the middleware, within the limits of IDEMPOTENCY.md and MIDDLEWARE.md:
+ *
+ * - `first`: A first request is answered as the application answers it without stele.
+ * - `replay`: A replay is the handler's own response, plus whatever earlier middleware adds for this request.
+ * - `once`: A handler that responds within `leaseMsMax` runs once, even if it waits behind a mutex, a timeout has
+ *   answered or the client has left.
+ * - `other`: A different request never gets a replay.
+ * - `ends`: The middleware does not make a handler hang.
+ * - `socket`: A finished request leaves nothing on its connection.
+ */
 type Property = 'first' | 'replay' | 'once' | 'other' | 'ends' | 'socket';
 
 class Violation extends Error {}

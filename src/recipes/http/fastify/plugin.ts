@@ -19,6 +19,10 @@ const wrapped = new WeakSet<RouteContext>();
 /**
  * Returns a plugin for Fastify that runs the handlers of its context once for each `Idempotency-Key`, and replays their
  * responses. It runs after all `preHandler` hooks of a route. `close` waits for its handlers.
+ *
+ * A timeout does not interrupt a response that is in the `onSend` hooks, because a hook may commit. `await reply` ends
+ * when the response has passed them, before it is sent. After a timeout, the hooks run again with another `reply`. If
+ * only an `onSend` hook can serialize a payload, the body is stored as the hooks leave it.
  * @throws BadInputError for an invalid option.
  * @example
  * await app.register(fastifyIdempotency(registers, { scope: 'payments', callerOf }));

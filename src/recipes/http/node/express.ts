@@ -11,6 +11,13 @@ import type { NodeResponse } from './response.ts';
 
 /**
  * Returns middleware for Express that runs what follows it once for each `Idempotency-Key`, and replays its response.
+ *
+ * A request that meets it twice with the same scope, as in nested routers, runs once. The 404 for a path without a
+ * route is not stored. While a handler runs, the middleware wraps the socket's `emit`, and masks flags such as
+ * `destroyed`.
+ *
+ * It gets a response's body first, when the work is done. So behind `compression` it accepts any body that this can
+ * convert, and behind other wrappers of `write` or `end` also an `ArrayBuffer` or a typed array.
  * @throws BadInputError for an invalid option.
  * @example
  * app.post('/payments', expressIdempotency(registers, { scope: 'payments', callerOf }), pay);
