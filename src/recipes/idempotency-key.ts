@@ -30,6 +30,9 @@ const unwrittenOf = new WeakMap<Registers, LRUCache<string, { readonly result: u
  * If the handler throws, the next call runs it again. So it does after 30 seconds if the runner has died or is cut off,
  * and after an hour if the handler has not ended. So pass the key to the systems that the handler changes. Use a new key
  * for each request: a second request with the same key gets the result of the first.
+ *
+ * If an outage keeps the result from being written, the process keeps trying for up to an hour. The next call with the
+ * same client writes that result instead of running the handler.
  * @param handler Its result is JSON or bytes, at most 65,536 bytes; null if there is none. Every call gets the
  * stored form, in which a `Date` is text.
  * @param options `timeoutMs`, 60,000 by default, and `signal` end the wait for another call with the key. They stop

@@ -3,7 +3,8 @@ import { clientOf, snapshotOf } from './doubles.ts';
 
 /**
  * Takes a result as it is now, in a form to pass to `write`. Its work has run, so what `write` refuses gets a second try
- * in the form of `JSON.stringify`, as far as that loses no data.
+ * in the form of `JSON.stringify`, as far as that loses no data: `-0` becomes `0`, `undefined` in an array becomes
+ * `null`, and symbol keys are left out.
  * @throws BadInputError if `write` would refuse that form too.
  */
 export async function snapshotOfResult(registers: Registers, name: string, result: unknown): Promise<unknown> {

@@ -18,6 +18,8 @@ export interface LogEntry<Entry> {
  *
  * Appends are not exactly once: after an error some entries may be in the log, and a retry may duplicate them, so give
  * each an id. With concurrent appends, the entries of one call may be separated and reordered.
+ *
+ * An entry that is a `Buffer` comes back as one. Other classes of bytes are refused.
  * @example
  * const log = new SharedLog<string>(registers, 'ledger');
  * await log.append(['alice pays bob 5']);

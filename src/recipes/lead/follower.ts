@@ -9,7 +9,8 @@ import { race, sleep } from './tasks.ts';
  * for most of a lease. All these times are counted in pings, so a follower that was paused suspects nobody.
  *
  * A leader that is only out of reach looks dead too, and then sees its successor as dead in turn. So a leader that was
- * deposed distrusts pings until one is answered: before it runs, it asks the new leader through the registers.
+ * deposed distrusts pings until one is answered: before it runs, it asks the new leader through the registers. That
+ * costs two writes per lease until the partition ends.
  */
 
 const PAUSE_MS_MAX = 200;

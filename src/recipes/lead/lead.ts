@@ -40,6 +40,15 @@ const ABORT_NAMES: readonly unknown[] = ['AbortError', 'CanceledError'];
  *
  * Two processes work at once only if one is paused or ignores its signal. So each system that the work changes must
  * store the highest epoch that it has seen, in the same transaction as the change, and refuse lower ones.
+ *
+ * After `options.signal` has aborted, the lease is renewed until the work has ended. If the work then throws, its
+ * error passes through, unless it or a `cause` is the reason, an `AbortError` or the `CanceledError` of axios.
+ *
+ * A resignation needs the members, and all earlier terms must be over. A winner that leaves waits about three seconds
+ * for that. If it has to give up, its successor waits as after a crash.
+ *
+ * If no member answers, also because the prefix is wrong, this warns once and keeps trying. It can continue an
+ * election of `elect`: it deposes that leader, and waits for one lease.
  * @throws the reason of `options.signal`, after the work has ended and this has resigned.
  * @throws BadInputError for an invalid argument.
  * @throws RefusedError if NATS denies a permission (403), the connection is closed, or the registers are disposed of.

@@ -27,6 +27,9 @@ const RELIST_MS = 30_000;
  *
  * It reads the stream of decisions if it may. Otherwise it lists the names again after a gap and every `relistMs`, so a
  * register whose announcement was lost comes late.
+ *
+ * It tries the stream once, and NATS logs it if that is denied. It holds at most about twice as many names as its last
+ * list had, plus 1,000.
  * @param pattern as in `watch`.
  * @throws BadInputError for an invalid argument.
  * @throws RefusedError from the loop, if NATS does not permit it to list or watch, or the connection is closed.
