@@ -62,6 +62,8 @@ test.each([
   ['the library', 'registers.read('],
 ])('README writes a register with %s', (_way, code) => expectToPrintItsComments(readmeProgram(code)));
 
+test('README changes a cell and takes a lock', () => expectToPrintItsComments(readmeProgram('withLock(')));
+
 test('the subscriber of README gets the decision of the write that README suggests', async () => {
   const program = readmeProgram('nats.subscribe(');
   // The program subscribes before this callback runs, so the flush confirms the subscription.
