@@ -19,16 +19,18 @@ export type { ClientMethods, Many, PingMethods, RegisterClient, Registers } from
 export type { InputOf, OutputOf, StandardSchema } from './schemas.ts';
 export type * from './subscriptions.ts';
 
+/*
+ * The client uses private parts of the NATS library, tested with `nats` 2.29 and nats-core 3.3, and two uses affect
+ * the caller's own traffic. It wraps the handler of replies, so that a reply with unreadable headers cannot stop all
+ * further messages. And it destroys the socket, to force a reconnect, if the server stays silent for five seconds (up
+ * to 35 after a burst of publishes), or if the library has stopped reading because a callback has thrown.
+ */
+
 const TIMEOUT_MS = 5_000;
 const TRY_TIMEOUT_MS = 1_000;
 
 /**
  * Creates a client over a connection of `nats` 2 or `@nats-io/nats-core` 3, which the caller closes.
- *
- * The client uses private parts of the NATS library, tested with `nats` 2.29 and nats-core 3.3, and two uses affect
- * the caller's own traffic. It wraps the handler of replies, so that a reply with unreadable headers cannot stop all
- * further messages. And it destroys the socket, to force a reconnect, if the server stays silent for five seconds (up
- * to 35 after a burst of publishes), or if the library has stopped reading because a callback has thrown.
  * @throws BadInputError for an invalid prefix, timeout or connection.
  * @example
  * const registers = createRegisters(await connect({ servers: 'nats://127.0.0.1:4222', maxReconnectAttempts: -1, timeout: 5_000 }));

@@ -96,7 +96,7 @@ test('the leader of the recipes leaves as the guide says, and its wait for the n
   const [head = '', leader = ''] = blocksOf('docs/RECIPES.md', 'ts').filter((block) =>
     /connect\(|nextTerm/.test(block),
   );
-  const stop = blocksOf('docs/GUIDE.md', 'ts').at(-1) ?? '';
+  const stop = blocksOf('docs/GUIDE.md', 'ts').find((block) => block.includes('asyncDispose')) ?? '';
   expect([leader, stop]).toEqual([expect.stringContaining('nextTerm('), expect.stringContaining('nats.close()')]);
   const waits = `registers.waitFor('never');\nregisters.waitFor('never', { timeoutMs: 600_000 });\n`;
   const [waiting, abort = ''] = leader.split(/^(?=leaving\.abort)/m);
