@@ -9,7 +9,7 @@ const PAGES = {
   api: { file: 'docs/API.md', generate: apiPage },
   commands: { file: 'docs/COMMANDS.md', generate: commandsPage },
   settings: { file: 'docs/SETTINGS.md', generate: settingsPage },
-  charts: { file: 'docs/internals/STATE-CHARTS.md', generate: stateCharts },
+  charts: { file: 'src/node/STATE-CHARTS.md', generate: stateCharts },
 };
 
 const { args } = new Command('npm run docs --')

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { ROOT, readPage } from './page.ts';
 
-const page = readPage('docs/internals/ARCHITECTURE.md') + readPage('docs/internals/MECHANISMS.md');
+const page = readPage('docs/internals/ARCHITECTURE.md') + readPage('src/MECHANISMS.md');
 
 test('each source file that ARCHITECTURE or MECHANISMS names exists', () => {
   const paths = Array.from(page.matchAll(/`([\w-]+\/[\w/-]+\.ts)`/g), ([, path = '']) => path);

@@ -5,8 +5,8 @@ import { settingsPage } from '../../scripts/settings-page.ts';
 import { stateCharts } from '../../scripts/state-charts.ts';
 import { readPage } from './page.ts';
 
-test('the state charts in docs/ are those of the machines: run `npm run docs` after a change of a machine', () => {
-  expect(readPage('docs/internals/STATE-CHARTS.md')).toBe(stateCharts());
+test('the state charts are those of the machines: run `npm run docs` after a change of a machine', () => {
+  expect(readPage('src/node/STATE-CHARTS.md')).toBe(stateCharts());
 });
 
 test('docs/API.md has the exports and their docstrings: run `npm run docs` after a change of one', () => {

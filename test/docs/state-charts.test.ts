@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 
 test('every event that the state charts draw is named by code outside the machines', () => {
-  const diagrams = read('docs/internals/STATE-CHARTS.md').matchAll(/-->.*?: ([A-Z_]{2,})\b/g);
+  const diagrams = read('src/node/STATE-CHARTS.md').matchAll(/-->.*?: ([A-Z_]{2,})\b/g);
   const drawn = new Set(Array.from(diagrams, ([, event]) => event));
   const senders = readdirSync(new URL('../../src', import.meta.url), { recursive: true, encoding: 'utf8' })
     .filter((path) => /^(core|members|node)\/.*(?<!-machine)\.ts$/.test(path))
