@@ -55,6 +55,14 @@ test('every page that the code or a deployment names exists, with its anchor', (
   expect([...named, ...Object.values(RUNBOOK)].filter(isDead)).toEqual([]);
 });
 
+test('every page in src/ that a comment names exists', () => {
+  const named = files
+    .filter((path) => /^src\/.+\.ts$/.test(path))
+    .flatMap((path) => readPage(path).match(/\bsrc\/[\w/-]+\.md/g) ?? []);
+  expect(named).toContain('src/node/STATE-CHARTS.md');
+  expect(named.filter((path) => !files.includes(path))).toEqual([]);
+});
+
 test('each link of README to a line of code leads to the line that declares that name', () => {
   const links = [...readPage('README.md').matchAll(/\[`(\w+)`\]\(([^)#]+)#L(\d+)\)/g)];
   expect(links).not.toEqual([]);

@@ -1,6 +1,6 @@
 /**
  * The answer of a tool to a question about a cluster. Both `yes` and `no` need evidence, which
- * docs/internals/PROTOCOL.md lists. Silence gives `unknown`.
+ * src/cli/admin/README.md lists. Silence gives `unknown`.
  */
 export type Verdict = { readonly answer: 'yes' } | { readonly answer: 'no' | 'unknown'; readonly why: string };
 

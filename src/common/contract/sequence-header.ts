@@ -1,6 +1,6 @@
 /*
  * Core NATS loses messages without a trace, and a watcher may be permitted nothing but to subscribe to its decisions. So
- * the announcements themselves carry what it needs to notice a loss. See "Announcements" in docs/internals/PROTOCOL.md.
+ * the announcements themselves carry what it needs to notice a loss. See src/node/roles/announcer/README.md.
  */
 
 export const SEQUENCE_HEADER = 'Register-Stamp';

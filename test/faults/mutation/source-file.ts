@@ -22,7 +22,7 @@ const SRC = new URL('../../../src/', import.meta.url);
 /** Lists the files of a part that are mutated, by their paths below `src/`. */
 export function filesOf({ directory, files }: Part): readonly string[] {
   const names = files === undefined ? readdirSync(new URL(directory, SRC)) : Object.keys(files);
-  return names.map((name) => `${directory}/${name}`);
+  return names.filter((name) => !name.endsWith('.md')).map((name) => `${directory}/${name}`);
 }
 
 export function mutatedFiles(): readonly string[] {

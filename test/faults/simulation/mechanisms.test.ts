@@ -10,7 +10,7 @@ import type { Scenario, Scene } from './scene.ts';
 import { measure, stage } from './stage.ts';
 
 /*
- * Each test fails without one of the mechanisms that docs/internals/MECHANISMS.md lists. All times are simulated.
+ * Each test fails without one of the mechanisms that src/MECHANISMS.md lists. All times are simulated.
  */
 
 /** Sends a write to n1. Returns the time in which it won; infinite if it did not. */

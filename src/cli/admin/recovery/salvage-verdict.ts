@@ -5,7 +5,7 @@ import { type Left, type Loss, lossOf } from './loss.ts';
 
 /*
  * Everything that a salvage concludes: which stores count, which registers are safe, and whether nothing is lost.
- * This file reads no store. docs/internals/PROTOCOL.md has the argument.
+ * This file reads no store. src/cli/admin/recovery/README.md has the argument.
  */
 
 /** The evidence of one store, which may be damaged. `DamagedStore` describes the fields. */

@@ -5,7 +5,7 @@ import type { Retirement } from '../../../protocol/retirement.ts';
 import { CREATE_AGAIN } from './advice.ts';
 import { type Remain, remainOfUnconfirmed, remainsOf } from './remains.ts';
 
-/* Whether retired values are erased. docs/internals/PROTOCOL.md says which evidence a "yes" needs. */
+/* Whether retired values are erased. src/node/retire/README.md says which evidence a "yes" needs. */
 
 /** The consequence of a stream that forbids deleting a message. */
 export const NOT_ERASABLE = `The stream of decisions keeps retired values, because it was created with deny_delete, which JetStream cannot undo. ${CREATE_AGAIN} See docs/STREAM.md.`;

@@ -30,7 +30,7 @@ export type AcceptorEvent =
  * one XState transition costs as much as handling many registers.
  *
  * These are the states of a group commit. The states of Paxos for one register are the first chart of
- * docs/internals/STATE-CHARTS.md.
+ * src/node/STATE-CHARTS.md.
  */
 export const acceptorMachine = setup({
   types: {

@@ -17,7 +17,7 @@ import { Sequencer } from './sequencer.ts';
  * a decision in another way, and gets no notice soon after, announces the decision itself.
  *
  * A found decision is published only by `#review`, right after a majority has confirmed that no rule of retirement is
- * missing. The backlog of an absence is never announced. See "Announcements" in docs/internals/PROTOCOL.md.
+ * missing. The backlog of an absence is never announced. See src/node/roles/announcer/README.md.
  */
 
 const REVIEW_MS = 500;

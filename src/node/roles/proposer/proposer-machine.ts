@@ -28,7 +28,7 @@ export type ProposerEvent =
  *
  * A phase waits for as long as its votes may still come. If they are lost, its rounds end undecided, and the proposer
  * starts new ones. The batch counts the votes itself, so a phase takes one step instead of one for each member. The
- * rounds of one proposal are the second chart of docs/internals/STATE-CHARTS.md.
+ * rounds of one proposal are the second chart of src/node/STATE-CHARTS.md.
  */
 export const proposerMachine = setup({
   types: {

@@ -9,7 +9,7 @@ interface SeededBug extends Edit {
 const EXAMINE = 'cli/admin/recovery/examine.ts';
 const VERDICT = 'cli/admin/recovery/salvage-verdict.ts';
 
-/** At least one for each condition of the proof in docs/internals/PROTOCOL.md. */
+/** At least one for each condition of the proof in src/cli/admin/recovery/README.md. */
 export const SEEDED_BUGS: readonly SeededBug[] = [
   {
     name: 'a minority counts as a majority',

@@ -2,7 +2,7 @@ import { type Disk, proposalOn, REGISTER, type Rules, type Truth } from './confi
 import type { Parts, State } from './parts.ts';
 import { knowsForFloor, knowsForList } from './procedures.ts';
 
-/** Returns the promise of PROTOCOL.md that a state breaks, if any. */
+/** Returns the promise of PROTOCOL.md or src/node/follow/README.md that a state breaks, if any. */
 export async function violationIn({ disks, truth }: State, rules: Rules, parts: Parts): Promise<string | undefined> {
   for (const disk of disks) {
     const what = faultOf(disk, truth);
