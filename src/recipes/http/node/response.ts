@@ -14,7 +14,7 @@ export interface NodeResponse {
   removeHeader(name: string): void;
   writeHead(status: number): unknown;
   write(chunk: Uint8Array): unknown;
-  end(chunk?: Uint8Array): unknown;
+  end(chunk?: Uint8Array | string): unknown;
   flushHeaders?(): void;
   once(event: string, listener: () => void): unknown;
   destroy(): unknown;

@@ -48,7 +48,7 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
     seed: 4,
     scene: cellsUnderFaults,
     property: FOLLOWS,
-    edit: ['cell/cell.ts', '() => !call.signal?.aborted', '() => false'],
+    edit: ['cell/cell.ts', 'mayPass(error) && !call.signal?.aborted', 'false'],
   },
   {
     name: 'a pending intent that counts as free',
