@@ -67,7 +67,9 @@ test('stele list prints names, values and JSON', async () => {
   };
   expect(await list('orders.>')).toEqual(expected);
   expect(await list('orders.>', '--after', expected[9] ?? '', '--limit', '3')).toEqual(expected.slice(10, 13));
-  expect((await list('fresh.*', '--values'))[0]).toMatch(/^fresh\.0 {2}0 {2}0\/n1\/1$/);
+  // On a busy machine, another member than the home may have decided it.
+  const [line] = await list('fresh.*', '--values');
+  expect(line).toMatch(/^fresh\.0 {2}0 {2}\d+\/n[123]\/1$/);
   expect(JSON.parse((await list('fresh.7', '--values', '--json'))[0] ?? '')).toMatchObject({
     register: 'fresh.7',
     value: 7,
