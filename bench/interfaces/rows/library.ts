@@ -19,10 +19,11 @@ import { concurrently, inParts, oneByOne, type Row } from '../row.ts';
 const IN_FLIGHT = 256;
 const KEYS = 2_000;
 
-function writes(inFlight: number): Row {
+/** @param scopeOf the library joins only the calls of one scope into a message. */
+function writes(inFlight: number, scopeOf = () => 'one'): Row {
   const writing = (bytes: number, write: (name: string, value: string) => Promise<unknown>) => {
     const value = textOf('', bytes);
-    return concurrently(inFlight, () => write(`${freshPrefix()}.key`, value));
+    return concurrently(inFlight, () => write(`${scopeOf()}.${freshPrefix()}`, value));
   };
   return {
     input: [100, 'bytes'],
@@ -46,6 +47,7 @@ function listing({ names }: Names, list: () => Promise<AsyncIterable<unknown>> |
 
 export const LIBRARY: Record<string, Row> = {
   write: writes(IN_FLIGHT),
+  'write-scopes': writes(IN_FLIGHT, freshPrefix),
   'write-lone': writes(1),
   'write-many': {
     input: [500, 'registers'],

@@ -56,7 +56,10 @@ export class Chain {
     for (let found = this.#known; ;) {
       const next = await this.#probe(found.number + 1, options);
       if (next === undefined) return this.#learn(found);
-      const searched = await searchFrom(next, (number) => this.#probe(number, options));
+      // Most chains have grown by one version only. A search reads many empty ones, and each asks a majority.
+      const further = await this.#probe(next.number + 1, options);
+      const searched =
+        further === undefined ? next : await searchFrom(further, (number) => this.#probe(number, options));
       if (searched === undefined) throw new RetiredError(this.name);
       if (searched.bytes !== undefined) return this.#learn(searched);
       // It may have been trimmed since its successor was found empty.
