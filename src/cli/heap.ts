@@ -3,13 +3,16 @@ import { every } from '../common/timing/timers.ts';
 
 /*
  * Bounds the heap of a member's process. A member keeps about 20 MiB alive, but on a machine with much memory V8 lets
- * the heap of a busy member grow to ten times that. Most flags of V8 must not change while it runs. These two are
- * numbers that V8 reads whenever it plans a collection.
+ * the heap of a busy member grow to ten times that. Most flags of V8 must not change while it runs. V8 reads these
+ * whenever it plans a collection.
  */
 
 /** The growth of the heap past its live objects before the next major collection. */
 export const GROWTH_FLAG = '--heap-growing-percent';
 const GROWTH_PERCENT = 100;
+
+/** Lets buffers count towards that growth. By themselves, large values start several major collections a second. */
+export const BUFFERS_FLAG = '--external-memory-accounted-in-global-limit';
 
 /** How full the young generation gets before the next minor collection. */
 export const TRIGGER_FLAG = '--minor-gc-task-trigger';
@@ -18,9 +21,10 @@ const TRIGGER_DEFAULT_PERCENT = 80;
 const YOUNG_BYTES_MAX = 20 * 1_048_576;
 const CHECK_INTERVAL_MS = 250;
 
-/** Sets both bounds, but leaves the young generation alone if the operator has chosen its size. */
+/** Sets the bounds, but leaves the young generation alone if the operator has chosen its size. */
 export function boundHeap(): void {
   setFlagsFromString(`${GROWTH_FLAG}=${GROWTH_PERCENT}`);
+  setFlagsFromString(BUFFERS_FLAG);
   if (!/semi[-_]space[-_]size/.test([process.env.NODE_OPTIONS, ...process.execArgv].join(' '))) boundYoungGeneration();
 }
 

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { GROWTH_FLAG, TRIGGER_FLAG } from '../../src/cli/heap.ts';
+import { BUFFERS_FLAG, GROWTH_FLAG, TRIGGER_FLAG } from '../../src/cli/heap.ts';
 
 const MODULE = new URL('../../dist/cli/heap.js', import.meta.url);
 
@@ -24,7 +24,7 @@ function youngMibAfter(call: string, capacityMib: number): number {
 }
 
 describe('the bounds of the heap', () => {
-  it.each([GROWTH_FLAG, TRIGGER_FLAG])('use %s, which this version of Node knows', (flag) => {
+  it.each([GROWTH_FLAG, BUFFERS_FLAG, TRIGGER_FLAG])('use %s, which this version of Node knows', (flag) => {
     expect(execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' })).toContain(`${flag} (`);
   });
 
