@@ -7,12 +7,15 @@ import { batchBytesMaxOf, ENTRY_OVERHEAD_BYTES } from '../message-limits.ts';
  *
  * Each operation measures the rate by what was finished while it ran. One that met the target can only raise the
  * window, since it may have had few others to measure. Members finish their work in steps, a commit or a batch at a
- * time. The target spans several of those, so slow disks get a larger window, as far members do. In a flood, a quick
- * member gets no more than it may have in flight: further work would only burden its garbage collector.
+ * time. The target spans several of those, so slow disks get a larger window, as far members do. Two bounds grow with
+ * the target: the number of operations, and in a flood the batches that may be in flight. Further work would only burden
+ * the garbage collector.
  */
 
 /** The smallest window. */
 const BATCHES_MIN = 1 / 16;
+/** The most operations of a quick member. With twice as many, a flood of small writes wins about a third less. */
+const OPERATIONS_MAX = 4_096;
 /** The target in steps. An operation has its own, and may first wait for a batch and for a commit in progress. */
 const TARGET_STEPS = 3;
 /** The longest target, as a multiple of `operationTimeoutMs`. A longer step was a stall. */
@@ -43,6 +46,9 @@ export class RateWindow {
   readonly #initial: number;
   #size: number;
   #begun = 0;
+  #operations = 0;
+  /** The target, as a multiple of that of a quick member. */
+  #scale = 1;
   #finished = 0;
   /** The mean step, weighted by time: the operations of one batch end together, and must not count as quick steps. */
   #stepMs = 0;
@@ -56,7 +62,7 @@ export class RateWindow {
   }
 
   get hasRoom(): boolean {
-    return this.#begun < this.#size;
+    return this.#begun < this.#size && this.#operations < OPERATIONS_MAX * this.#scale;
   }
 
   begin(bytes: number): Begun {
@@ -66,12 +72,14 @@ export class RateWindow {
     // A value that is larger than a batch travels alone.
     const batches = Math.min(1, share);
     this.#begun += batches;
+    this.#operations += 1;
     return { batches, sinceMs: clock.now(), finishedBefore: this.#finished };
   }
 
   end({ batches, sinceMs, finishedBefore }: Begun, isFinished: boolean, backlog: Backlog): void {
     const nowMs = this.#context.clock.now();
     this.#begun -= batches;
+    this.#operations -= 1;
     if (isFinished) {
       this.#noteStep(nowMs - Math.max(sinceMs, this.finishedMs));
       this.#finished += batches;
@@ -82,8 +90,8 @@ export class RateWindow {
     const isIdle = backlog === 'none' && this.#begun < BATCHES_MIN;
     const least = Math.max(growth < 1 ? BATCHES_MIN : this.#size, isIdle ? this.#initial : 0);
     this.#size = Math.max(least, (this.#finished - finishedBefore) * growth);
-    if (backlog !== 'flood') return;
-    this.#size = Math.min(this.#size, this.#initial * Math.max(1, targetMs / this.#context.settings.phaseTimeoutMs));
+    this.#scale = Math.max(1, targetMs / this.#context.settings.phaseTimeoutMs);
+    if (backlog === 'flood') this.#size = Math.min(this.#size, this.#initial * this.#scale);
   }
 
   #noteStep(tookMs: number): void {

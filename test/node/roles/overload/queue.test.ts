@@ -57,6 +57,13 @@ describe('the window', () => {
     expect(open.length / window).toBeLessThan(1.25);
   });
 
+  test('has at most 4,096 operations of a quick member, however fast it finishes them', async () => {
+    const { open, add, flood } = world({ batchRegistersMax: 2_048 });
+    add(10_000);
+    await flood(10, 20, 2_000);
+    expect(open).toHaveLength(4_096);
+  });
+
   test('is not lowered by a light load, however slow', async () => {
     const { open, add, step } = world();
     for (const ms of [5, 3_000, 5, 3_000]) {
