@@ -113,7 +113,10 @@ export const LIBRARY: Record<string, Row> = {
       inParts(async (timed) => {
         const { prefix } = await writeAll(registers, freshNames(count));
         await timed(() => registers.retire(prefix));
-        await rejects(other.write(`${prefix}.late`, 1), { name: 'RetiredError' });
+        // A member that lacks the rule may still propose the write. Then the retirement is the cause of an unknown outcome.
+        await rejects(other.write(`${prefix}.late`, 1), ({ name, cause }: Error) =>
+          [name, (cause as Error)?.name].includes('RetiredError'),
+        );
       }),
     baseline: [
       'purge of the stream of KV',

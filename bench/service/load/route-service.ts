@@ -3,6 +3,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { pathToFileURL } from 'node:url';
+import { inspect } from 'node:util';
 import { connect } from 'nats';
 import { CALLER, claimAndKeep } from './by-hand.ts';
 import type { Framework, RouteOptions } from './route.ts';
@@ -38,7 +39,8 @@ function pay(key: unknown, payment: unknown): object | Promise<object> {
 
 async function serveFetch(fetch: (request: Request) => Response | Promise<Response>): Promise<Server> {
   const { getRequestListener } = await import('@hono/node-server');
-  return createServer(getRequestListener((request) => fetch(request)));
+  const errorHandler = (error: unknown) => new Response(JSON.stringify({ error: inspect(error) }), { status: 500 });
+  return createServer(getRequestListener((request) => fetch(request), { errorHandler }));
 }
 
 const SERVERS: Record<Framework, () => Promise<Server>> = {
