@@ -99,7 +99,7 @@ export class Requests {
     const onTurn = (turn: Turn) => {
       this.#turn = turn;
       try {
-        goOn(turn === 'late' && admission.tooLate(writes) === admission.overloaded && !this.#addsNoWork(name));
+        goOn(turn === 'late' && !admission.isOutage(writes) && !this.#addsNoWork(name));
       } finally {
         this.#turn = 'new';
       }
@@ -155,7 +155,7 @@ export class Requests {
     if (!isFull && (isRetry || hasTurn)) this.#beginWrite(write, isRetry);
     else if (this.#shouldLookUp(write)) this.#lookUp(write, turn);
     else if (isFull) write.done(admission.overloaded);
-    else if (turn === 'late') write.done(admission.tooLate(writes));
+    else if (turn === 'late') write.done(admission.tooLate());
     else admission.wait(writes, write.proposal.value.length, (next) => this.#write(write, next));
   }
 
@@ -201,7 +201,8 @@ export class Requests {
     const admission = this.#admission;
     const answer = this.#ifNotServing() ?? this.#ifRetired(name) ?? this.#knownRead(name, turn);
     if (answer !== undefined) done(answer);
-    else if (turn === 'late') done(admission.tooLate(admission.reads));
+    else if (turn === 'late')
+      done(admission.isOutage(admission.reads) ? { outcome: 'unavailable' } : admission.overloaded);
     else if (turn === 'new' && admission.isFull()) done(admission.overloaded);
     else if (turn === 'due' || admission.reads.hasRoom) this.#beginRead(name, 0, done);
     else admission.wait(admission.reads, 0, (next) => this.read(name, done, next));
@@ -289,7 +290,7 @@ export class Requests {
     }
     if (result.type === 'retired') return refusedAsRetired(name);
     // Its sender would take a 503 for the end of this member.
-    return isPatient ? this.#admission.overloaded : this.#admission.tooLate(this.#admission.writes);
+    return isPatient ? this.#admission.overloaded : this.#admission.tooLate();
   }
 
   /** Returns the decision if this member has it in memory. */

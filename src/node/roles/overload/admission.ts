@@ -76,11 +76,16 @@ export class Admission {
     if (life.state === 'draining' && this.pending.count === 0) life.send({ type: 'DRAINED' });
   }
 
-  /** Returns the refusal of an operation whose time is up before anything was sent for it. An outage is no overload. */
-  tooLate(queue: OperationQueue): Refused {
+  /** Returns whether a queue stands still for lack of a majority. That is no overload. */
+  isOutage(queue: OperationQueue): boolean {
     const { hearsMajority, isStalled } = this.#peers;
     // Slow disks delay sentinels too, but operations still finish.
-    if (hearsMajority && (!isStalled || queue.isMoving)) return this.overloaded;
+    return !hearsMajority || (isStalled && !queue.isMoving);
+  }
+
+  /** Returns the refusal of a write whose time is up before anything was sent for it. */
+  tooLate(): Refused {
+    if (!this.isOutage(this.writes)) return this.overloaded;
     return refused(
       503,
       `Member ${this.#context.self} could not begin this in time, because no majority answers. Nothing was started: send it again after a pause.`,
