@@ -6,6 +6,7 @@ import { type Ending, MESSAGES_MIN, type MessageWindow } from './message-window.
 import type { Overload } from './overload.ts';
 import { neededMajority, type Overtaking } from './overtaking.ts';
 import type { Refetches } from './refetches.ts';
+import { WAITED_TOO_LONG } from './refetches.ts';
 import { failureOfEntry } from './reply-signs.ts';
 import type { BatchAttempt, Requester } from './requester.ts';
 
@@ -163,7 +164,7 @@ export class Batcher {
       passed += 1;
       if (call.isAbandoned) continue;
       if (breaker.isSilent(nowMs)) breaker.hold(call);
-      else if (call.deadlineMs < soonestMs || overload.sheds(call, nowMs)) call.settle(TOO_LATE);
+      else if (call.deadlineMs < soonestMs || overload.sheds(call, nowMs)) call.settle(this.#refusalOf(call, nowMs));
       else if (call.send()) {
         calls.push(call);
         bytes += more;
@@ -171,6 +172,11 @@ export class Batcher {
     }
     this.#waiting.splice(0, passed);
     return { calls, bytes };
+  }
+
+  /** A call that has lost its time to a slow start says nothing about the load, so a loop may begin it again. */
+  #refusalOf({ doubts }: Call, nowMs: number): Attempt {
+    return doubts === 0 && this.#shared.breaker.isHolding(nowMs) ? WAITED_TOO_LONG : TOO_LATE;
   }
 
   /** Sends calls, and resolves once all are answered or overdue. Never rejects. */
