@@ -25,11 +25,6 @@ export class ByteWindow {
     return this.#bytes < this.#bytesMax;
   }
 
-  /** Returns whether these bytes alone are within the limit. */
-  fits(bytes: number): boolean {
-    return bytes <= this.#bytesMax;
-  }
-
   /** Records that an operation has begun. */
   add(bytes: number): void {
     this.#bytes += bytes;

@@ -65,8 +65,8 @@ export function natsFaultOf(error: unknown): NatsFault {
   const cause = causeOf(error);
   if (typeof cause !== 'object' || cause === null || !('name' in cause)) return 'foreign';
   if (cause.name === 'NatsError') return natsFaultOfCode('code' in cause ? cause.code : '');
-  // A DOMException may have the name TimeoutError too, and has a code.
-  if ('code' in cause) return 'foreign';
+  // A DOMException may have the name TimeoutError too, and has a numeric code. The client's own timeout has that of `nats` 2.
+  if ('code' in cause && cause.code !== 'TIMEOUT') return 'foreign';
   if (String(cause).includes('max_payload')) return 'payload-too-large';
   return FAULTS_BY_NAME.get(String(cause.name)) ?? 'foreign';
 }

@@ -18,6 +18,13 @@ export const INTENDED: readonly Intended[] = [
     concerns: ({ workload }) => workload === 'withIdempotencyKey',
   },
   {
+    reason:
+      'That claim can end unknown in an outage, before the handler runs. The result alone was repeated for longer.',
+    changelog: '`withIdempotencyKey` writes a claim before its handler runs',
+    figures: /^(failures in the first round|errors UnknownOutcomeError \(retryable\))$/,
+    concerns: ({ workload, fault }) => workload === 'withIdempotencyKey' && fault === 'the members are frozen',
+  },
+  {
     reason: 'A write that was held back in a silence is refused, where it was sent and ended unknown.',
     changelog: 'A write that it never sent throws a retryable `RefusedError`',
     figures: /^errors RefusedError 503 \(retryable\)$/,

@@ -77,6 +77,16 @@ const KNOWN: Readonly<Record<string, Known>> = {
     program: { ...LARGE_READS, hasScope: true, fault: 'NATS is down', faultMs: 12_000 },
     ...AFTERWARDS,
   },
+  'NATS goes down during large reads': {
+    program: { ...LARGE_READS, fault: 'NATS is down', faultMs: 12_000, faultAfter: 600 },
+    figure: 'failures in the first round',
+    max: 250,
+  },
+  'a stall makes large reads wait in the slow start': {
+    program: { ...LARGE_READS, hasScope: true, timeoutMs: 600, fault: 'the connection stalls', faultMs: 1_500 },
+    figure: 'errors RefusedError 429 (retryable)',
+    max: 0,
+  },
   'a link becomes thin during large reads': {
     program: { ...LARGE_READS, timeoutMs: 600, fault: 'the link carries 20 Mbit/s', faultAfter: 600 },
     ...AFTERWARDS,
