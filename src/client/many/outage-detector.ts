@@ -49,7 +49,8 @@ export class OutageDetector {
     if (!isUnavailable(error)) return;
     const fault = natsFaultOf(Object(error).cause);
     const nowMs = performance.now();
-    this.isInDoubt = this.#connection !== undefined && bytes > LARGE_BYTES && fault === 'timeout';
+    // Registers in memory have no link that could be full, and count no bytes.
+    this.isInDoubt = this.#connection?.stats !== undefined && bytes > LARGE_BYTES && fault === 'timeout';
     const timeouts = this.isInDoubt ? this.#timeoutsInDoubt(tookMs, bytes) : USUAL_TIMEOUTS;
     this.isOutage ||= nowMs - this.#answer.atMs > timeouts * tookMs;
     this.#failingUntilMs = nowMs + tookMs;

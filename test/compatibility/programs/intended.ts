@@ -25,6 +25,12 @@ export const INTENDED: readonly Intended[] = [
     concerns: ({ workload, fault }) => workload === 'withIdempotencyKey' && fault === 'the members are frozen',
   },
   {
+    reason: 'A durable that ends saves its place, and waits up to a second for that if NATS is down.',
+    changelog: 'A stopped `durable` missed decisions if JetStream lost the end of the stream',
+    figures: /^ms of the first round$/,
+    concerns: ({ workload, fault }) => workload === 'decisions, durable' && fault === 'NATS is down',
+  },
+  {
     reason: 'A write that was held back in a silence is refused, where it was sent and ended unknown.',
     changelog: 'A write that it never sent throws a retryable `RefusedError`',
     figures: /^errors RefusedError 503 \(retryable\)$/,
