@@ -87,6 +87,20 @@ const KNOWN: Readonly<Record<string, Known>> = {
     figure: 'errors RefusedError 429 (retryable)',
     max: 0,
   },
+  'a unit test loses the majority during a list of large values': {
+    program: {
+      ...LARGE_READS,
+      on: 'test registers',
+      workload: 'list',
+      calls: 100,
+      hasScope: true,
+      fault: 'loseMajority',
+      faultMs: 12_000,
+      faultAfter: 20,
+    },
+    figure: 'ms of the first round',
+    max: 2_000,
+  },
   'a link becomes thin during large reads': {
     program: { ...LARGE_READS, timeoutMs: 600, fault: 'the link carries 20 Mbit/s', faultAfter: 600 },
     ...AFTERWARDS,

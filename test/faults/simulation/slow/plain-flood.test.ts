@@ -91,6 +91,14 @@ test('a burst of two seconds wins whole, although both followers pause for a sec
     expect(outcomesOf(await burst)).toEqual(['won']);
   }));
 
+test('without a majority, reads are unavailable, also those that have waited in the queue', () =>
+  withPlainClient(async (ask, { members }) => {
+    for (const member of members.slice(1)) member.kill();
+    await sleep(5_000);
+    const reads = Array.from({ length: 500 }, (_, at) => ask(`read.absent.${at}`));
+    expect(outcomesOf(await Promise.all(reads))).toEqual(['504']);
+  }));
+
 test('a burst of two seconds wins whole as arrays of ten', () =>
   withPlainClient(async (_, { nats }) => {
     const connection = await nats.connect();
