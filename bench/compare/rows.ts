@@ -5,10 +5,10 @@ import { withSyncDelay } from '../harness/sync-delay.ts';
 import { startStele } from '../harness/systems/stele.ts';
 import { type Cell, COLD_FACTOR, inOrderOf, type Plan, type Turn, takeTurns } from '../harness/turns.ts';
 import { pauseMs } from '../release/parts/failover.ts';
-import { throughRoutes } from '../release/parts/recipes.ts';
 import { throughService } from '../release/parts/requests.ts';
 import { memoryOf } from '../release/parts/size.ts';
 import { MIXED, SYNC_DELAY_MS } from '../release/parts/syncs.ts';
+import { behindRoute, ROUTE_IN_FLIGHT } from '../service/contenders.ts';
 import { IN_FLIGHT_MAX, TIMES_THE_CAPACITY } from '../slow/floods.ts';
 import { BUILDS, type Build, type RunOfBoth } from './builds.ts';
 import { recovery } from './recovery.ts';
@@ -134,8 +134,10 @@ async function library(run: RunOfBoth): Promise<Comparison[]> {
 }
 
 async function middleware(run: RunOfBoth): Promise<Comparison[]> {
-  const plan = throughRoutes(run, await startBoth(run, PLAIN));
-  return [rateOf('first requests', await takeTurns({ ...plan, isWarm: true }))];
+  const turns = throughService(run, await startBoth(run, PLAIN));
+  const contenders = turns.contenders.flatMap((one) => behindRoute(one).map((route) => ({ ...route, id: one.id })));
+  const load = { operation: 'create', inFlight: [ROUTE_IN_FLIGHT], warmSeconds: run.warmSeconds } as const;
+  return [rateOf('first requests', await takeTurns({ ...turns, ...load, contenders, isWarm: true }))];
 }
 
 async function failover(run: RunOfBoth): Promise<Comparison[]> {

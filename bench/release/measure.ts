@@ -12,7 +12,7 @@ import { DISKS, FLOODS, LIBRARY_FLOODS } from '../slow/rows.ts';
 import { ROOT, writePages } from './pages.ts';
 import { measureFailover } from './parts/failover.ts';
 import { measureFreeze } from './parts/freeze.ts';
-import { measureLead, measureMiddleware } from './parts/recipes.ts';
+import { measureLead } from './parts/lead.ts';
 import { measureRegions } from './parts/regions.ts';
 import { measureMachine, measureNetwork } from './parts/requests.ts';
 import { type Run, type RunOptions, runOf } from './parts/run.ts';
@@ -35,7 +35,6 @@ const MEASURE = {
   slow: (run: Run) => measureSlow(run, { ...DISKS, ...FLOODS }),
   calls: (run: Run) => measureSlow(run, LIBRARY_FLOODS),
   lead: measureLead,
-  middleware: measureMiddleware,
   values: measureValues,
   size: (run: Run) => measureSize(run, 'size', run.keys[0]),
   millions: (run: Run) => measureSize(run, 'millions', run.keys[1]),

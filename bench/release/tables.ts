@@ -2,7 +2,6 @@ import { VALUE_BYTES } from '../harness/large-loads.ts';
 import { median } from '../harness/median.ts';
 import { RATES } from '../network/regions/arrivals.ts';
 import { IN_FLIGHT } from '../network/regions/load.ts';
-import { ROUTE_IN_FLIGHT } from '../service/contenders.ts';
 import { DISKS, FLOODS, LIBRARY_FLOODS, linesOf } from '../slow/rows.ts';
 import { FAILOVER_IN_FLIGHT } from './parts/failover.ts';
 import { FREEZE } from './parts/freeze.ts';
@@ -42,21 +41,18 @@ const LAYOUTS: Record<string, Layout> = {
       'cold.create.1.p50Ms': 'one machine: the first 1,000 writes after the start, p50',
       'machine.read.1.p50Ms': 'one machine: a read, p50',
       'network.create.1.p50Ms': `${NETWORK}: a write, p50`,
-      'network.create.1.p99Ms': `${NETWORK}: a write, p99`,
       'network.read.1.p50Ms': `${NETWORK}: a read, p50`,
     },
   ],
   throughput: [
     'per second; higher is better',
     {
-      'machine.create.16.perSecond': 'one machine: writes, 16 in flight',
       'machine.create.64.perSecond': 'one machine: writes, 64 in flight',
       'machine.create.1024.perSecond': 'one machine: writes, 1,024 in flight',
       'service.create.1024.perSecond': 'one machine: writes of a Node service, 1,024 in flight',
       'machine.read.1024.perSecond': 'one machine: reads, 1,024 in flight',
       'network.create.64.perSecond': `${NETWORK}: writes, 64 in flight`,
       'network.create.1024.perSecond': `${NETWORK}: writes, 1,024 in flight`,
-      'network.read.1024.perSecond': `${NETWORK}: reads, 1,024 in flight`,
       'regions.perSecond': `three regions: writes, ${IN_FLIGHT} in flight in each`,
     },
   ],
@@ -74,12 +70,10 @@ const LAYOUTS: Record<string, Layout> = {
     {
       'syncs.create.1.p50Ms': 'a lone write, p50, ms',
       'syncs.create.1.p99Ms': 'a lone write, p99, ms',
-      'syncs.create.16.perSecond': 'writes per second, 16 in flight',
       'syncs.create.64.perSecond': 'writes per second, 64 in flight',
       'syncs.create.1024.perSecond': 'writes per second, 1,024 in flight',
       'syncs.service.create.1024.perSecond': 'writes per second of a Node service, 1,024 in flight',
       [`syncs.read.${MIXED.readers}.perSecond`]: 'reads per second during writes',
-      [`syncs.read.${MIXED.readers}.p50Ms`]: 'their p50, ms',
       [`syncs.read.${MIXED.readers}.retries`]: 'their repeats in a round',
       [`syncs.read.${MIXED.readers}.writes.p50Ms`]: 'the p50 of those writes, ms',
     },
@@ -88,11 +82,12 @@ const LAYOUTS: Record<string, Layout> = {
     'round trips; lower is better',
     {
       ...Object.fromEntries(
-        RATES.flatMap((rate) => ['p50', 'p99'].map((p) => [`regions.${rate}.${p}`, `${rate} writes per second, ${p}`])),
+        RATES.slice(1).flatMap((rate) =>
+          ['p50', 'p99'].map((p) => [`regions.${rate}.${p}`, `${rate} writes per second, ${p}`]),
+        ),
       ),
       'regions.create.slowest': 'a lone write',
       'regions.create.fastest': 'a lone write, from the fastest region',
-      'regions.lose.slowest': 'a lone write that loses',
       'regions.read.slowest': 'a lone linearizable read of a decided register',
       'regions.idempotent.slowest': 'a lone [idempotent](IDEMPOTENCY.md) request',
     },
@@ -111,13 +106,9 @@ const LAYOUTS: Record<string, Layout> = {
       'freeze.write.calm.p90Ms': 'before the freeze: p90 of writes (ms)',
       'freeze.write.early.failed': 'the first 10 seconds: failed writes, of 500',
       'freeze.read.early.failed': 'the first 10 seconds: failed reads, of 500',
-      'freeze.write.early.p90Ms': 'the first 10 seconds: p90 of writes (ms)',
-      'freeze.read.early.p90Ms': 'the first 10 seconds: p90 of reads (ms)',
       'freeze.write.early.maxMs': 'the first 10 seconds: the slowest write (ms)',
       'freeze.write.late.failed': 'the next 15 seconds: failed writes, of 750',
       'freeze.read.late.failed': 'the next 15 seconds: failed reads, of 750',
-      'freeze.write.late.p90Ms': 'the next 15 seconds: p90 of writes (ms)',
-      'freeze.read.late.p90Ms': 'the next 15 seconds: p90 of reads (ms)',
       'freeze.write.late.p99Ms': 'the next 15 seconds: p99 of writes (ms)',
     },
   ],
@@ -137,13 +128,6 @@ const LAYOUTS: Record<string, Layout> = {
       'lead.resignMs': 'after a resignation',
       'lead.killMs': 'after `kill -9` of the leader',
       'lead.freezeMs': 'after a freeze of the leader',
-    },
-  ],
-  middleware: [
-    `${ROUTE_IN_FLIGHT} requests in flight`,
-    {
-      [`middleware.create.${ROUTE_IN_FLIGHT}.perSecond`]: 'first requests per second',
-      [`middleware.create.${ROUTE_IN_FLIGHT}.p99Ms`]: 'their p99, ms',
     },
   ],
   disks: ['', linesOf(DISKS)],
@@ -224,11 +208,12 @@ export function tableBesideBefore(figures: Figures): string {
   return tableOf(['', rows], figures, COLUMNS_WITH_BEFORE);
 }
 
-/** Makes a table. A row of repeats is shown only if there were any. */
+/** Makes a table. A row of repeats or failures is shown only if there were any. */
 export function tableOf([head, rows]: Layout, figures: Figures, columns: Record<string, string> = COLUMNS): string {
   const ids = Object.keys(columns);
   const cells = (name: string) => ids.map((id) => (name in figures ? cellOf(figures[name]?.[id]) : 'not measured'));
-  const isShown = (name: string) => !name.endsWith('.retries') || ids.some((id) => figures[name]?.[id]?.some(Boolean));
+  const isShown = (name: string) =>
+    !/\.(retries|failed)$/.test(name) || ids.some((id) => figures[name]?.[id]?.some((count) => count !== 0));
   const lines = [
     [head, ...Object.values(columns)],
     ['---', ...ids.map(() => '---:')],

@@ -36,16 +36,9 @@ export interface Sample {
 }
 
 export const DISKS: Record<string, Disks> = {
-  'all-450': { title: 'all syncs take 450 ms', syncsMs: [450, 450, 450] },
   'all-1000': { title: 'all syncs take 1 s', syncsMs: [1_000, 1_000, 1_000] },
   'dead-450': { title: "one follower is dead, the other's syncs take 450 ms", syncsMs: [0, 450, 'dead'] },
-  'home-450': { title: "the leader's syncs take 450 ms", syncsMs: [450, 0, 0], mayAdapt: true },
   'home-1000': { title: "the leader's syncs take 1 s", syncsMs: [1_000, 0, 0], mayAdapt: true },
-  'wait-450': {
-    title: 'all syncs take 450 ms, and 16 callers wait for each answer',
-    syncsMs: [450, 450, 450],
-    callers: 16,
-  },
   'wait-1000': {
     title: 'all syncs take 1 s, and 16 callers wait for each answer',
     syncsMs: [1_000, 1_000, 1_000],
@@ -59,8 +52,22 @@ export const FLOODS: Record<string, Flood> = {
   'twice-60k': { title: '60 KiB', valueBytes: 61_440, inFlight: 64 },
 };
 
-/** Heavier floods, which a release does not measure. */
-const HEAVY_FLOODS: Record<string, Flood> = {
+export const LIBRARY_FLOODS: Record<string, LibraryFlood> = {
+  'calls-300': { title: 'syncs of 300 ms, 16 KiB', syncMs: 300, valueBytes: 16_384, inFlight: 128 },
+};
+
+/** The rows of a release, and then those that it does not measure. */
+export const ROWS: Record<string, Disks | Flood | LibraryFlood> = {
+  ...DISKS,
+  ...FLOODS,
+  ...LIBRARY_FLOODS,
+  'all-450': { title: 'all syncs take 450 ms', syncsMs: [450, 450, 450] },
+  'home-450': { title: "the leader's syncs take 450 ms", syncsMs: [450, 0, 0], mayAdapt: true },
+  'wait-450': {
+    title: 'all syncs take 450 ms, and 16 callers wait for each answer',
+    syncsMs: [450, 450, 450],
+    callers: 16,
+  },
   'thrice-64': { title: '64 bytes', valueBytes: 64, inFlight: 1_024, times: 3 },
   'thrice-4k': { title: '4 KiB', valueBytes: 4_096, inFlight: 256, times: 3 },
   'endless-64': {
@@ -69,18 +76,7 @@ const HEAVY_FLOODS: Record<string, Flood> = {
     inFlight: 1_024,
     unansweredMax: 500_000,
   },
-};
-
-export const LIBRARY_FLOODS: Record<string, LibraryFlood> = {
   'calls-2': { title: 'syncs of 2 ms, 4 KiB', syncMs: 2, valueBytes: 4_096, inFlight: 512, isWithoutJetStream: true },
-  'calls-300': { title: 'syncs of 300 ms, 16 KiB', syncMs: 300, valueBytes: 16_384, inFlight: 128 },
-};
-
-export const ROWS: Record<string, Disks | Flood | LibraryFlood> = {
-  ...DISKS,
-  ...FLOODS,
-  ...HEAVY_FLOODS,
-  ...LIBRARY_FLOODS,
 };
 
 /** Returns the words for each figure of some rows, by its name. */
