@@ -140,8 +140,11 @@ export function explained(error: unknown): unknown {
     case 'permissions': {
       const { operation, subject } = deniedBy(error) ?? {};
       const denied = operation === undefined ? 'what this command needs' : `to ${operation} on ${subject}`;
-      const sentence = `NATS does not permit this user ${denied}, so there is no answer. Permit it on the NATS server, or use another user.`;
-      return new RefusedError(403, sentence, error);
+      // Whoever may subscribe to all inboxes reads the answers of other users.
+      const advice = subject?.startsWith('_INBOX.')
+        ? 'Set --inbox-prefix to an inbox that it permits.'
+        : 'Permit it on the NATS server, or use another user.';
+      return new RefusedError(403, `NATS does not permit this user ${denied}, so there is no answer. ${advice}`, error);
     }
     case 'authentication':
       return new RefusedError(403, 'NATS no longer accepts the credentials of this user. Check them.', error);

@@ -168,7 +168,9 @@ describe('what keeps it from an answer is named, and the service is not called a
     );
     const connection = await connectTo(`127.0.0.1:${port}`, { user: 'u', pass: 'u' });
     const failure = await gatherStatus(connection, 30_000).catch(explained);
-    expect(failure).toMatchObject({ message: expect.stringMatching(/not permit this user to subscribe on _INBOX/) });
+    expect(failure).toMatchObject({
+      message: expect.stringMatching(/not permit this user to subscribe on _INBOX.*Set --inbox-prefix/),
+    });
   });
 
   test('a wrong password (3), which is not shown', async () => {

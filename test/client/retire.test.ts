@@ -71,6 +71,9 @@ test.each<[string, string[], RetireOptions, RegExp[]]>([
   ['minutes for months', ['2025-10-31'], { keep: '6m' }, [/6m is 6 minutes.*write 183d/]],
   ['a keep in days', ['2025-10-31'], { keep: '6d' }, []],
   ['a padded number', ['2025-10-31', '17'.padStart(26, '0')], { keep: '6d' }, [/only looks like.*never cover it/]],
+  ['the keep of locks._locks', ['keep'], { keep: '1h' }, []],
+  ['the keep of keys._keys', ['keep'], { keep: '1h' }, []],
+  ['a keep for other names', ['keep'], { keep: '1h' }, [/will never cover/]],
   ['a misspelt name', [], {}, [/Check the spelling/]],
 ])('a dry run says what looks wrong with %s', async (title, tokens, options, warnings) => {
   const scope = title.replaceAll(' ', '-');

@@ -15,6 +15,8 @@ const DAYS_PER_MONTH = 30.44;
 const COMPACT_DATE = /^(20\d\d)(\d\d)?(\d\d)?(\d\d)?$/;
 /** Matches a Unix time from 2001 to 2096, in seconds or milliseconds. */
 const UNIX_TIME = /^([1-3]\d{9})(?:\d{3})?$/;
+/** Matches the record of a recipe's `keep`, which is below the name of its mark, and stays. */
+const RECORD_OF_KEEP = /\._(keys|locks)\.keep$/;
 
 /** Lists what looks wrong with a rule, as sentences. */
 export function warningsOf(rule: Retirement, survey: Survey, outlook: Outlook): string[] {
@@ -39,13 +41,14 @@ export function dangerOf({ name }: Retirement, { ids, first }: Survey): string |
   return `The ids below ${name} only look like ULIDs or UUIDv7s: ${ids.impossible} of the ${ids.all} with that shape have an impossible time, such as ${first.impossible}. A time mark would erase others by chance, whatever their age. Retire them by name, and write new ones as <scope>.<day>.<id> in another scope.`;
 }
 
-function whyNone(rule: Retirement, { first: { any, comparable } }: Survey): string {
+function whyNone(rule: Retirement, { first: { any, comparable } }: Survey): string | undefined {
   const { name } = rule;
   const check = 'unless it is retired already. Check the spelling.';
   if (rule.kind === 'name') return `No register is called ${name} or is below it, ${check}`;
   if (any === undefined) return `No register is below ${name}, ${check}`;
   const none = `The mark covers none of the registers below ${name}`;
   if (comparable !== undefined) return `${none} yet: ${comparable}, for example, is not before it.`;
+  if (rule.kind === 'keep' && RECORD_OF_KEEP.test(any)) return undefined;
   return `${none}, and will never cover ${any}: the token after ${name} must be ${formOf(rule)}.`;
 }
 

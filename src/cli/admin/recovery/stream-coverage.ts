@@ -14,7 +14,7 @@ import { originsOf } from './one-cluster.ts';
 /** The time to copy a backup to each new member, and restore it. The stream may have grown since an older one. */
 const FRESH_MS = 3_600_000;
 const BACK_UP =
-  'The stream may have decisions that the new cluster would lack, while its readers still get them. Back it up now with "stele stream backup", and add that file. If you accept the loss instead, delete the stream before the new cluster starts.';
+  'The stream may have decisions that the new cluster would lack, while its readers still get them. Unless it is lost, back it up now with "stele stream backup", and add that file. If you accept the loss instead, delete the stream before the new cluster starts.';
 
 type Source = Pick<Origin, 'path' | 'member' | 'epoch' | 'commits' | 'timeMs' | 'stream'>;
 
