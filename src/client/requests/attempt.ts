@@ -115,7 +115,7 @@ export class Call implements FrameEntry {
   readonly name: string;
   readonly opId: string;
   readonly value: Uint8Array;
-  /** Undefined if it travels alone. */
+  /** Undefined if it always travels alone. */
   readonly scope: string | undefined;
   readonly cancelToken: CancelToken;
   /** The time after which it is overdue, once it is sent. */

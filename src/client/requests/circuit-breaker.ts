@@ -74,9 +74,15 @@ export class CircuitBreaker {
   /** Sends a call once it may leave, or settles it when its time is up. */
   hold(call: Call): void {
     const nowMs = performance.now();
-    if (!this.isSilent(nowMs) && this.#slowStart.passes > 0 && this.#held.isFirst(call)) {
+    const isFirst = this.#held.isFirst(call);
+    if (isFirst && !this.isSilent(nowMs) && this.#slowStart.passes > 0) {
       this.#slowStart.passes -= 1;
       this.#options.release(call);
+      return;
+    }
+    // Its group may be healthy, and it has no time to wait for its turn. So it takes the probe of the next tick.
+    if (isFirst && this.isSilent(nowMs) && call.tryMs < this.#options.tryTimeoutMs && nowMs >= this.#probedMs) {
+      this.#probe(call, nowMs);
       return;
     }
     this.#held.add(call);
@@ -126,8 +132,11 @@ export class CircuitBreaker {
   #probeIfDue(nowMs: number): void {
     if (nowMs < this.#probedMs + this.#tickMs) return;
     const call = this.#held.takeInTurn('newest');
-    if (call === undefined) return;
-    this.#probedMs = nowMs;
+    if (call !== undefined) this.#probe(call, nowMs);
+  }
+
+  #probe(call: Call, nowMs: number): void {
+    this.#probedMs = Math.max(nowMs, this.#probedMs + this.#tickMs);
     this.#silentUntilMs = nowMs + this.#memoryMs;
     this.#options.probe(call);
   }

@@ -1,7 +1,7 @@
 import type { Call } from './attempt.ts';
 
 interface Lane {
-  /** Undefined for the calls that travel alone. */
+  /** Undefined for the calls that have none. */
   readonly scope: string | undefined;
   calls: Call[];
 }

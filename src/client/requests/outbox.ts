@@ -82,7 +82,7 @@ export class Outbox {
 
   /** Tries an operation once. It never rejects. */
   attempt(entry: FrameEntry, time: TryTime, signal: AbortSignal | undefined): Promise<Attempt> {
-    const call = new Call(entry, time, this.#scopeOf(entry.name, time.tryMs));
+    const call = new Call(entry, time, this.#scopeOf(entry.name));
     if (this.#shared.breaker.isHolding(call.queuedMs)) this.#shared.breaker.hold(call);
     else this.#dispatch(call, call.queuedMs);
     return signal === undefined ? call.attempt : untilAborted(signal, call.attempt, call);
@@ -97,8 +97,10 @@ export class Outbox {
   /** Sends a call, alone or with others. Returns false if it is refused instead. */
   #dispatch(call: Call, nowMs: number): boolean {
     const isShed = this.#shared.overload.sheds(call, nowMs);
+    // With little time left, it would shorten the time of all others in its message.
+    const mayJoin = call.tryMs >= this.#options.tryTimeoutMs * TRY_SHARE_MIN;
     if (isShed) call.settle(TOO_LATE);
-    else if (call.scope !== undefined) this.#batcherOf(call.scope, call.doubts).add(call);
+    else if (call.scope !== undefined && mayJoin) this.#batcherOf(call.scope, call.doubts).add(call);
     else if (call.send()) call.settle(this.#shared.sendAlone(call));
     return !isShed;
   }
@@ -161,10 +163,8 @@ export class Outbox {
     breaker.noteAnswer(signs, scope, sentMs, nowMs);
   }
 
-  /** Returns the scope of a call. Undefined if it travels alone. */
-  #scopeOf(name: string, tryMs: number): string | undefined {
-    // With little time left, it would shorten the time of all others in its message.
-    if (tryMs < this.#options.tryTimeoutMs * TRY_SHARE_MIN) return undefined;
+  /** Returns the scope of a call. Undefined if it always travels alone. */
+  #scopeOf(name: string): string | undefined {
     const scope = this.#options.scopeOf(name);
     return scope === undefined || this.#denied.has(scope) || !isWithin(scope, name) ? undefined : scope;
   }

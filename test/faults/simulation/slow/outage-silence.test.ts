@@ -130,6 +130,38 @@ test.each([
   }),
 );
 
+test.each([
+  { calls: 1, timeoutMs: 100 },
+  { calls: 20, timeoutMs: 200 },
+  { calls: 200, timeoutMs: 450 },
+])('$calls calls with $timeoutMs ms win beside the silence of a busy scope', ({ calls, timeoutMs }) =>
+  inOutage('all members are frozen', async (connection) => {
+    serve(connection, 1, 'register.write.other.*');
+    const registers = createRegisters(connection);
+    const stuck = offer({ perSecond: 20, warmupMs: 0, durationMs: 10_000 }, (at) =>
+      registers.write(`stuck.${at}`, 1).catch(() => undefined),
+    );
+    for (let burst = 0; burst < 4; burst += 1) {
+      await sleep(2_230);
+      const writes = Array.from({ length: calls }, (_, at) => registers.write(`other.${at}`, 1, { timeoutMs }));
+      expect((await Promise.allSettled(writes)).filter(({ status }) => status === 'rejected')).toEqual([]);
+    }
+    await stuck;
+  }),
+);
+
+test('hasty calls to frozen members leave no faster than others', () =>
+  inOutage('all members are frozen', async (connection) => {
+    const registers = createRegisters(connection);
+    registers.write('first', 1).catch(() => undefined);
+    await sleep(1_500);
+    const before = connection.stats().outMsgs;
+    await offer({ perSecond: 200, warmupMs: 0, durationMs: 5_000 }, (at) =>
+      registers.write(`a-${at}.b`, 1, { timeoutMs: 300 }).catch(() => undefined),
+    );
+    expect(connection.stats().outMsgs - before).toBeLessThan(60);
+  }));
+
 test('patient calls to a stalled group keep a bounded number of requests open, while another group answers', () =>
   inOutage('all members are frozen', async (connection) => {
     serve(connection, 1, 'register.write.well');
