@@ -143,6 +143,19 @@ describe('a multipart parser before the middleware', () => {
   });
 });
 
+test.each(['before', 'in'])(
+  'a label in request.route %s the handler is no unknown version of Express',
+  async (place) => {
+    const label = (request: { route?: unknown }) => Object.assign(request, { route: { path: '/label' } });
+    const app = expressApp();
+    if (place === 'before') app.use((request, _, next) => label(request) && next());
+    app.use(recipes.expressIdempotency(registers, OPTIONS));
+    app.post('/pay', (request, response) => void response.send(label(request).route.path));
+    const send = await clientOf(app);
+    for (const isReplay of [false, true]) expect(await send()).toMatchObject({ body: '/label', isReplay });
+  },
+);
+
 describe('a version with other private parts is refused', () => {
   const UNKNOWN = 'does not know this version';
 

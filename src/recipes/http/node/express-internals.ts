@@ -51,7 +51,8 @@ export function watchRoutes(request: NodeRequest & { route?: Route }, watcher: R
   let { route } = request;
   const set = (entered: Route | undefined) => {
     route = entered;
-    if (!entered) return;
+    // A route is of a class. Services put plain objects here, as labels for metrics.
+    if (typeof entered !== 'object' || !entered || entered.constructor === Object) return;
     if (!(Array.isArray(entered.stack) && entered.stack.every(({ handle }) => typeof handle === 'function'))) {
       const error = unknownVersion('Express');
       watcher.onRefusal(error);
