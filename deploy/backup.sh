@@ -59,6 +59,19 @@ run() {
   return "$status"
 }
 
+# shellcheck disable=SC2086
+end_running() { if [ -n "$running" ]; then kill $running 2>/dev/null || true; wait $running || true; fi; }
+
+# save MEMBER: makes and verifies its backup, as a job in the background.
+save() {
+  running='' file=$draft/set/$1.backup
+  trap 'end_running; exit 1' HUP TERM
+  # Cron mails the standard error, where stele reports its progress.
+  run backup "$file" --member "$1" 2>&1 && run verify "$file" 2>&1 && return
+  rm -f "$file"*
+  return 1
+}
+
 # field EXPRESSION: evaluates JavaScript on `it`, the JSON on the standard input.
 field() {
   node --print "const it = JSON.parse(require('fs').readFileSync(0, 'utf8')); String($1)"
@@ -120,7 +133,7 @@ VERDICTS='const stores = new Set();
 
 running='' registers=0
 rm -rf "$draft" "$home/.dropped"
-trap 'if [ -n "$running" ]; then kill "$running" && wait "$running" || true; fi; rm -rf "$draft"' EXIT
+trap 'end_running; rm -rf "$draft"' EXIT
 trap 'exit 1' HUP INT TERM
 mkdir "$draft" "$draft/set"
 # The alert also fires if no backup ever succeeds.
@@ -138,11 +151,20 @@ registers=$(printf %s "$before" | field 'Math.max(0, ...it.members.map((one) => 
 # The home comes last, because it has the most work.
 members=$(printf %s "$before" | field "$ANSWERING.map((one) => one.member).reverse().join(' ')")
 saved=0
-for member in $members; do
-  [ "$saved" -lt "$needed" ] || break
-  file=$draft/set/$member.backup
-  # Cron mails the standard error, where stele reports its progress.
-  if run backup "$file" --member "$member" 2>&1 && run verify "$file" 2>&1; then saved=$((saved + 1)); else rm -f "$file"*; fi
+# shellcheck disable=SC2086
+set -- $members
+# They run at once, because a restore doubts backups that began over a minute apart.
+while [ "$saved" -lt "$needed" ] && [ $# -gt 0 ]; do
+  begun=$saved
+  while [ "$begun" -lt "$needed" ] && [ $# -gt 0 ]; do
+    save "$1" 9>&- &
+    running="$running $!" begun=$((begun + 1))
+    shift
+  done
+  for job in $running; do
+    if wait "$job"; then saved=$((saved + 1)); fi
+    running=${running# "$job"}
+  done
 done
 [ "$saved" -ge "$needed" ] || fail 1 "A set needs the backups of $needed members, but $saved succeeded. $UNCHANGED"
 after=$(run members list --json) || fail 1 "The members could not be asked again, for the reason above. $UNCHANGED"
@@ -168,7 +190,7 @@ fi
 last=$(list_sets | sed -n '1 { s/-.*//; s/^0*//; p; }')
 name=$(printf %08d $((${last:-0} + 1)))-$(date -u -d "@$started" +%Y%m%dT%H%M%SZ)
 ln -s "$name" "$draft/latest" 2>/dev/null || cp -r "$draft/set" "$draft/latest" ||
-  fail 1 "$1 takes neither a link nor a copy as latest. $UNCHANGED"
+  fail 1 "$home takes neither a link nor a copy as latest. $UNCHANGED"
 mv "$draft/set" "$home/$name"
 if [ -L "$home/latest" ]; then [ -L "$draft/latest" ] || rm "$home/latest"; elif [ -d "$home/latest" ]; then clear_latest; fi
 mv -T "$draft/latest" "$home/latest"

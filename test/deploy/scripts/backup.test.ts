@@ -58,6 +58,15 @@ test('a set has the stream, saved after the members, and is restored without acc
   expect(await run(['restore', ...files, '--id', 'a', '--members', 'a', '--data', data])).toMatchObject({ code: 0 });
 });
 
+test('the backups of the members begin together, because a restore doubts those that are a minute apart', async () => {
+  // Each ends only once both have begun.
+  const awaitOther = `: >"$STAGE/begun.$$"; for _ in {1..100}; do set -- "$STAGE"/begun.*; [ $# = 2 ] && break; /bin/sleep 0.1; done`;
+  const together: Performer = (call) =>
+    call.args[0] === 'backup' ? `${awaitOther}; [ $# = 2 ] && ${recorded(call)}` : recorded(call);
+  expect(await backUp(together)).toMatchObject({ code: 0 });
+  expect(await filesOf('latest')).toEqual(COMPLETE);
+});
+
 longTest.each(['an error', 'a hang'] as const)(
   'after %s of any call it keeps a complete set, and fails unless it has made one',
   { timeout: 900_000 },
@@ -68,8 +77,9 @@ longTest.each(['an error', 'a hang'] as const)(
       // Another member's backup will do, and the stream is backed up without its info.
       const isReplaceable = /\/n\d\.backup|stream info/.test(at.text);
       expect([isStruck, code], said).toEqual([true, isReplaceable ? 0 : at.text.includes('stream') ? 3 : 1]);
-      if (code === 1) expect(await listSets()).toEqual(before);
-      else expect(await listSets()).toEqual([before.at(-1), await readlink(join(home, 'latest'))]);
+      // Only a complete set pushes an older one out.
+      const made = code === 1 ? [] : [await readlink(join(home, 'latest'))];
+      expect(await listSets()).toEqual([...before.slice(code === 0 ? -1 : 0), ...made]);
       if (code === 0) expect(await filesOf('latest')).toHaveLength(COMPLETE.length);
       expect(await backUp(recorded)).toMatchObject({ code: 0 });
       expect(await filesOf('latest')).toEqual(COMPLETE);

@@ -30,8 +30,9 @@ export const fails = (text: string, code = 1) => `echo ${quoted(text)} >&2; exit
 /** The ways in which a call fails. Each gets the function that would carry it out. */
 export const FAILURES = {
   'an error': () => fails('error: the stand-in fails'),
-  // A child holds the output open, as under a wrapper of kubectl.
-  'a hang': () => `trap 'rm "$STAGE/hanging"; exit 143' TERM; : >"$STAGE/hanging"; /bin/sleep 200 & wait`,
+  // A child holds the output open, as under a wrapper of kubectl. Calls beside it get the time to end first.
+  'a hang': () =>
+    `trap 'rm "$STAGE/hanging"; exit 143' TERM; /bin/sleep 0.8; : >"$STAGE/hanging"; /bin/sleep 200 & wait`,
   'a lost answer': (perform: () => string) => `(${perform()}) >/dev/null; ${fails('error: the answer is lost')}`,
   'an end without a word': () => 'exit 0',
 } satisfies Record<string, (perform: () => string) => string>;
