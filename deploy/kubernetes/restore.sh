@@ -36,6 +36,8 @@ patiently in_toolbox 'rm -rf restored'
 for id in $ids; do
   patiently stele restore "$@" ${accept:+"$accept"} --id "$id" --members "$(echo "$ids" | tr ' ' ,)" --data "restored/$id" ||
     fail "$UNCHANGED"
+  # The same files raise no new doubt, except that the backup of the stream gets older.
+  accept=--accept-loss
 done
 
 status=0

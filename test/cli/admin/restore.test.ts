@@ -160,6 +160,11 @@ test.each<[string, Source[], string]>([
   ['the members know of later messages', [...withStream(1), ago(2, upTo(4))], 'ends at sequence 4'],
   ['they do, and its backup has no time', [...withStream(1), upTo(4)], 'ends at sequence 4'],
   ['its backup is of last night', [...withStream(600), ago(599, upTo(5))], 'over an hour ago'],
+  [
+    'its backup has aged since the first member',
+    [...withStream(62), ago(61, upTo(5))],
+    'other files make another cluster',
+  ],
   ['no rule explains its gaps', [...withStream(2), ago(1, upTo(5, 2))], 'lacks 2 of its messages'],
 ])('the stream is in doubt if %s', async (_, sources, why) => {
   expect((await restore(...sources)).said).toEqual([expect.stringContaining(why)]);

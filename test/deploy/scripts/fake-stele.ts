@@ -26,7 +26,9 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   restore(_, { args, cwd }) {
     const [, file = ''] = args;
     assert(existsSync(file), `There is no backup ${file}`);
-    if (file.includes('alone') && !args.includes('--accept-loss')) return fails('stele: Add --accept-loss.', 2);
+    // The backup of a stream becomes too old while the first store is made.
+    const isDoubted = file.includes('alone') || (file.includes('ageing') && flag(args, '--id') !== 'n1');
+    if (isDoubted && !args.includes('--accept-loss')) return fails('stele: Add --accept-loss.', 2);
     writeStore(resolve(cwd, flag(args, '--data')), { member: flag(args, '--id'), cluster: 'restored' });
     return '';
   },

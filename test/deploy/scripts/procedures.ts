@@ -77,6 +77,11 @@ export const PROCEDURES: Readonly<Record<string, Procedure>> = {
     given: (site) => put(site.toolbox('data/alone.backup')),
     end: /Add --accept-loss.*No member or volume was changed/s,
   },
+  'restore.sh that outlasts the hour of a backup of the stream': {
+    command: 'restore.sh',
+    given: (site) => put(site.toolbox('data/ageing.backup')),
+    end: /The cluster old serves, so nothing was changed/,
+  },
   'restore.sh --accept-loss beside a cluster that serves': {
     command: 'restore.sh --accept-loss',
     given: (site) => put(site.toolbox('data/n3 alone.backup')),

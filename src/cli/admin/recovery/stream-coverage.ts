@@ -72,7 +72,7 @@ function faultOf(backup: Source, witnesses: readonly Source[], hasRules: boolean
     return `The stream of decisions has grown since its backup: ${path} ends at sequence ${commits}, and ${ahead.path} knows of ${ahead.stream?.lastSequence}. ${BACK_UP}`;
   }
   if (timeMs !== undefined && Date.now() - timeMs > FRESH_MS) {
-    return `The stream of decisions may have grown since its backup: ${path} is of ${showTime(timeMs)}, over an hour ago. ${BACK_UP}`;
+    return `The stream of decisions may have grown since its backup: ${path} is of ${showTime(timeMs)}, over an hour ago. ${BACK_UP} If a member was just restored from these files, use --accept-loss, because other files make another cluster.`;
   }
   if (!stream?.gaps || hasRules) return undefined;
   return `The stream of decisions has gaps: ${path} lacks ${stream.gaps} of its messages, and no rule of retirement explains that. So JetStream has lost them, or the rules are missing here.`;
