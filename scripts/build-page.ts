@@ -39,7 +39,7 @@ export async function buildPage(): Promise<string> {
   return html;
 }
 
-/** Bundles for a browser, where an import of Node's is an error. */
+/** Bundles for a browser, where an import of Node's is an error unless it has a stand-in. */
 export async function bundle(entry: string): Promise<string> {
   const { outputFiles } = await build({
     entryPoints: [resolve(PAGE, entry)],
@@ -47,6 +47,7 @@ export async function bundle(entry: string): Promise<string> {
     format: 'esm',
     target: 'es2022',
     tsconfig: join(PAGE, 'tsconfig.json'),
+    alias: { 'node:zlib': join(PAGE, 'simulated/zlib.ts') },
     bundle: true,
     minify: true,
     write: false,

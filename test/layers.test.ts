@@ -11,6 +11,8 @@ const BASE = 'protocol/ common/';
 
 const LAYERS: Record<string, string> = {
   'protocol/': '',
+  // The viewer has a stand-in for the checksum.
+  'common/formats/journal.ts': `${BASE} zod/mini node:zlib`,
   'common/': 'protocol/ nats zod/mini ../package.json',
   'store/': `${BASE} node: lru-cache sqlite3`,
 

@@ -1,5 +1,5 @@
-import { crc32 } from '../../src/common/formats/journal.ts';
 import type { RecordedEvent } from '../recording.ts';
+import { crc32 } from './zlib.ts';
 
 /** Sums up a run in eight hex digits. Equal seeds and scenarios have equal ones, wherever they run. */
 export function hashOf(events: readonly RecordedEvent[]): string {

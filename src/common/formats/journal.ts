@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib';
 import * as z from 'zod/mini';
 import { formatBallot, parseBallot } from '../../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
@@ -8,22 +9,6 @@ import { putAscii } from '../ascii.ts';
 import { BadInputError } from '../contract/errors.ts';
 import { assertFrameVersion, FRAME, FrameReader } from '../contract/frame.ts';
 import { NAME_BYTES_MAX, problemWithMemberId, problemWithName, problemWithOpId } from '../contract/names.ts';
-
-/** The reversed polynomial of CRC-32, as in zip, PNG and `node:zlib`. */
-const POLYNOMIAL = 0xedb88320;
-
-const TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
-  let rest = byte;
-  for (let bit = 0; bit < 8; bit += 1) rest = (rest >>> 1) ^ (rest & 1 ? POLYNOMIAL : 0);
-  return rest;
-});
-
-/** Computes the CRC-32 of bytes, also without `node:zlib`. */
-export function crc32(bytes: Uint8Array): number {
-  let crc = 0xffffffff;
-  for (const byte of bytes) crc = (crc >>> 8) ^ (TABLE[(crc ^ byte) & 0xff] as number);
-  return (crc ^ 0xffffffff) >>> 0;
-}
 
 /*
  * The format for pulling the journal of a member, page by page. Members and tools use the same one. Numbers are
@@ -303,4 +288,9 @@ function parsed<T>(schema: z.ZodMiniType<T>, json: Uint8Array, what: string): T 
   } catch (cause) {
     throw new BadInputError(`${what} is malformed: nothing was read.`, cause);
   }
+}
+
+/** Returns the checksum of some names: see `JournalPosition.skipped`. */
+export function checksumOf(names: readonly string[]): number {
+  return crc32(new TextEncoder().encode(names.join(' ')));
 }

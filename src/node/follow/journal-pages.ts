@@ -2,7 +2,7 @@ import { DamagedBlockError } from '../../common/contract/damaged-block.ts';
 import { runbookOf } from '../../common/contract/runbook.ts';
 import type { Emit } from '../../common/events.ts';
 import {
-  crc32,
+  checksumOf,
   type JournalPosition,
   PULLED_AROUND_BYTES,
   PULLED_REGISTERS_MAX,
@@ -136,7 +136,7 @@ export class JournalPages {
     const positionAt = (skip: number): JournalPosition => ({
       commit: after.commit,
       skip,
-      ...(mayShift && { skipped: crc32(new TextEncoder().encode(names.slice(0, skip).join(' '))) }),
+      ...(mayShift && { skipped: checksumOf(names.slice(0, skip)) }),
     });
     // If some of the skipped names were erased meanwhile, others have taken their places and must not be skipped.
     const isShifted = mayShift && positionAt(after.skip).skipped !== after.skipped;

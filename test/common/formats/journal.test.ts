@@ -1,9 +1,9 @@
 import { crc32 as zlibCrc32 } from 'node:zlib';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { crc32 } from '../../../page/simulated/zlib.ts';
 import { BadInputError } from '../../../src/common/contract/errors.ts';
 import {
-  crc32,
   decodePull,
   decodePulled,
   encodePulled,
@@ -22,7 +22,7 @@ const PAGE: Pulled = {
   ],
 };
 
-test('the checksum of a page is that of zlib', async () => {
+test('the checksum of a page in the viewer is that of zlib', async () => {
   await fc.assert(
     fc.property(fc.uint8Array(), (bytes) => {
       expect(crc32(bytes)).toBe(zlibCrc32(bytes));

@@ -1,4 +1,4 @@
-import { crc32 } from '../../../common/formats/journal.ts';
+import { crc32 } from 'node:zlib';
 
 /** The most registers that a tally keeps. */
 export const KEPT_MAX = 100_000;
