@@ -16,6 +16,8 @@ import { SlowStart } from './slow-start.ts';
  */
 
 const TICK_MS = 100;
+/** At most one probe in this many ticks leaves early, so that the calls which are held get the others. */
+const EARLY_TICKS = 3;
 /** Silence begins after the time of a reply and this share of an attempt's, so that one overdue request can show it. */
 const SILENCE_SHARE = 0.75;
 /** A failure is forgotten after this time and that of an attempt. It is longer than the pause before any retry. */
@@ -49,6 +51,7 @@ export class CircuitBreaker {
   #slowStart = new SlowStart(NEVER);
   #slowUntilMs = NEVER;
   #probedMs = NEVER;
+  #probedEarlyMs = NEVER;
   #timer: { readonly atMs: number; readonly handle: ReturnType<typeof setTimeout> } | undefined;
 
   constructor(options: CircuitBreakerOptions) {
@@ -80,8 +83,8 @@ export class CircuitBreaker {
       this.#options.release(call);
       return;
     }
-    // Its group may be healthy, and it has no time to wait for its turn. So it takes the probe of the next tick.
-    if (isFirst && this.isSilent(nowMs) && call.tryMs < this.#options.tryTimeoutMs && nowMs >= this.#probedMs) {
+    if (isFirst && this.#mayProbeEarly(call, nowMs)) {
+      this.#probedEarlyMs = nowMs;
       this.#probe(call, nowMs);
       return;
     }
@@ -92,7 +95,8 @@ export class CircuitBreaker {
   }
 
   /** Records that a request is overdue, or that no member could serve it. */
-  noteFailure(last: Failed, sentMs: number): void {
+  noteFailure(last: Failed, scope: string | undefined, sentMs: number): void {
+    this.#held.noteFailure(scope);
     const { tryTimeoutMs, roundTrip } = this.#options;
     const nowMs = performance.now();
     const earlier = nowMs < (this.#failures?.untilMs ?? NEVER) ? this.#failures : undefined;
@@ -108,6 +112,7 @@ export class CircuitBreaker {
       this.#slowStart = new SlowStart(nowMs);
       this.#slowUntilMs = nowMs + LINGER_MS;
     }
+    this.#held.noteAnswer(scope);
     this.#answeredMs = nowMs;
     this.#failures = undefined;
     this.#silentUntilMs = NEVER;
@@ -126,6 +131,12 @@ export class CircuitBreaker {
       else if (this.#options.release(call)) start.credit -= 1;
     }
     if (this.#held.size > 0) this.#slowUntilMs = nowMs + LINGER_MS;
+  }
+
+  /** A call whose group may be healthy, and that has no time to wait for its turn, takes the probe of the next tick. */
+  #mayProbeEarly({ tryMs, scope }: Call, nowMs: number): boolean {
+    const isDue = this.isSilent(nowMs) && nowMs >= this.#probedEarlyMs + EARLY_TICKS * this.#tickMs;
+    return isDue && tryMs < this.#options.tryTimeoutMs && !this.#held.hasFailed(scope);
   }
 
   /** The newest call has the most time to hear its answer. */

@@ -1,5 +1,8 @@
 import type { Call } from './attempt.ts';
 
+/** The number of scopes that are remembered as failed. Beyond it, all are forgotten. */
+const FAILED_MAX = 1_000;
+
 interface Lane {
   /** Undefined for the calls that have none. */
   readonly scope: string | undefined;
@@ -8,11 +11,14 @@ interface Lane {
 
 /**
  * A fair queue of calls. Retries get every second turn. First attempts have a lane for each scope: the lanes take turns,
- * and a new one goes first. So the calls for a stalled group cannot keep those for a healthy one waiting.
+ * and a new one goes first, unless its scope has failed. So the calls for a stalled group cannot keep those for a healthy
+ * one waiting.
  */
 export class HeldCalls {
   readonly #lanes = new Map<string | undefined, Lane>();
   readonly #retries: Lane = { scope: undefined, calls: [] };
+  /** The scopes that have had no answer since a request of theirs failed. */
+  readonly #failed = new Set<string | undefined>();
   #isTurnOfRetries = false;
   /** The last one has the next turn. Some may be empty. */
   #turns: Lane[] = [];
@@ -25,6 +31,19 @@ export class HeldCalls {
   /** Returns whether a call would be the first in its lane. */
   isFirst({ isRetry, scope }: Call): boolean {
     return !isRetry && !this.#lanes.get(scope)?.calls.length;
+  }
+
+  hasFailed(scope: string | undefined): boolean {
+    return this.#failed.has(scope);
+  }
+
+  noteFailure(scope: string | undefined): void {
+    if (this.#failed.size >= FAILED_MAX) this.#failed.clear();
+    this.#failed.add(scope);
+  }
+
+  noteAnswer(scope: string | undefined): void {
+    this.#failed.delete(scope);
   }
 
   add(call: Call): void {
@@ -67,7 +86,8 @@ export class HeldCalls {
     if (known !== undefined) return known;
     const lane = { scope, calls: [] };
     this.#lanes.set(scope, lane);
-    this.#turns.push(lane);
+    if (this.hasFailed(scope)) this.#turns.unshift(lane);
+    else this.#turns.push(lane);
     return lane;
   }
 

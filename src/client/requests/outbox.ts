@@ -152,7 +152,7 @@ export class Outbox {
     const { answered, isWon, isRead, isRefused } = signs;
     if (answered === 0) {
       const failed = isLate || this.#options.requester.losesNothing ? undefined : outageIn(result);
-      if (failed !== undefined) breaker.noteFailure(failed, sentMs);
+      if (failed !== undefined) breaker.noteFailure(failed, scope, sentMs);
       return;
     }
     const nowMs = performance.now();

@@ -150,6 +150,27 @@ test.each([
   }),
 );
 
+test.each([
+  { scopes: 3, timeoutMs: 100 },
+  { scopes: 10, timeoutMs: 500 },
+  { scopes: 30, timeoutMs: 5_000 },
+])('rare writes win soon beside $scopes silent scopes whose calls have $timeoutMs ms', ({ scopes, timeoutMs }) =>
+  inOutage('all members are frozen', async (connection) => {
+    serve(connection, 1, 'register.write.other.*');
+    const registers = createRegisters(connection);
+    const stuck = offer({ perSecond: 25, warmupMs: 0, durationMs: 20_000 }, (at) =>
+      registers.write(`stuck-${at % scopes}.${at}`, 1, { timeoutMs }).catch(() => undefined),
+    );
+    for (let at = 0; at < 4; at += 1) {
+      await sleep(3_130);
+      const startedMs = performance.now();
+      await registers.write(`other.${at}`, 1);
+      expect(performance.now() - startedMs).toBeLessThan(400);
+    }
+    await stuck;
+  }),
+);
+
 test('hasty calls to frozen members leave no faster than others', () =>
   inOutage('all members are frozen', async (connection) => {
     const registers = createRegisters(connection);
