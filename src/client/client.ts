@@ -59,7 +59,7 @@ const READER_START_MS = 500;
 const DISPOSAL_GRACE_MS = 1_000;
 
 /** The key of a method for the recipes, which repeat this name, since they import nothing internal. */
-export const DELAY_DISPOSAL = Symbol.for('stele.delayDisposal');
+const DELAY_DISPOSAL = Symbol.for('stele.delayDisposal');
 
 /** The parts that all registers over one connection share, typed or not. */
 export interface Shared {
@@ -71,8 +71,11 @@ export interface Shared {
   readonly newOpId: () => string;
   /** Functions that end the open subscriptions. A subscription that waits for a result fails with the error. */
   readonly subscriptions: Set<(error: unknown) => void>;
-  /** The calls of recipes that disposal waits for: those of this client first, then those of each that it mirrors. */
-  readonly calls: readonly [Set<Promise<void>>, ...Set<Promise<void>>[]];
+  /**
+   * The calls of recipes that disposal waits for: those of this client first, then those of each that it mirrors. Empty if
+   * it never waits.
+   */
+  readonly calls: readonly Set<Promise<void>>[];
   /** The starts of readers of new decisions, which writes wait for. */
   readonly startingReaders: Set<Promise<void>>;
 }
@@ -259,7 +262,7 @@ export class Client implements RegisterClient {
     assertBytes('bytesMax', bytesMax);
     const cache = new DecidedCache(bytesMax);
     const operations = this.#shared.operations.withCache(cache);
-    const calls = [new Set<Promise<void>>(), ...this.#shared.calls] as const;
+    const calls = this.#shared.calls.length === 0 ? [] : [new Set<Promise<void>>(), ...this.#shared.calls];
     const mirror = new Client({ ...this.#shared, operations, subscriptions: new Set(), calls }, this.#shape);
     const letGo = this.#hold(() => void mirror[Symbol.asyncDispose]());
     mirror.#shared.subscriptions.add(letGo);
@@ -308,7 +311,7 @@ export class Client implements RegisterClient {
 
   async [Symbol.asyncDispose](): Promise<void> {
     const { calls, connection } = this.#shared;
-    if (calls[0].size === 0) return this.#endSubscriptions();
+    if (!calls[0]?.size) return this.#endSubscriptions();
     // The result of a handler needs the connection, which is usually closed next. It needs no subscription, and the
     // handler may not end before its watch does.
     const ended = Promise.all(calls[0]);

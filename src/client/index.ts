@@ -40,11 +40,15 @@ export function createRegisters(connection: Connection, options: RegistersOption
   return createClient(connection, options, () => new Requester(connection));
 }
 
-/** Creates a client with any requester. That of `stele/testing` injects faults. */
+/**
+ * Creates a client with any requester. That of `stele/testing` injects faults.
+ * @param awaitsHandlers whether its disposal waits for the handlers of recipes.
+ */
 export function createClient(
   connection: Connection,
   options: RegistersOptions,
   newRequester: () => Requester,
+  { awaitsHandlers = true } = {},
 ): RegisterClient {
   assertOptions(options);
   const {
@@ -79,7 +83,7 @@ export function createClient(
     codec,
     newOpId: createOpIds(),
     subscriptions: new Set(),
-    calls: [new Set()],
+    calls: awaitsHandlers ? [new Set()] : [],
     startingReaders: new Set(),
   });
 }

@@ -3,8 +3,10 @@ import { type CallOptions, type Decided, type Registers, ValueError, type WriteO
 import { assertFunction, assertOptions, refuse } from './arguments.ts';
 import { bytesAs, classInOpId, classOfBytes, opIdWith } from './bytes.ts';
 import { isOutageLasting, untyped } from './doubles.ts';
+import { foreignValue } from './foreign-value.ts';
 import type { HeldLease } from './idempotent/held-lease.ts';
 import { LEASE } from './idempotent/options.ts';
+import { isRecord } from './idempotent/steps.ts';
 import { type Turn, takeTurn, type Wait } from './idempotent/turns.ts';
 import { tracked } from './in-progress.ts';
 import { afterEffect, mayPass, repeated, TRIES_MAX } from './outages.ts';
@@ -135,7 +137,9 @@ async function keep(registers: Registers, key: string, result: unknown, persist:
 function resultIn({ name, value, bytes, winner }: Found): unknown {
   const bytesClass = classInOpId(winner);
   if (bytesClass !== undefined) return bytesAs(bytesClass, bytes);
-  if (!isNote(bytes)) return value;
+  if (!isRecord(bytes)) return value;
+  // The key is the name of another key's claim.
+  if (!isNote(bytes)) throw foreignValue({ name, bytes }, 'the result of a handler');
   const { reason } = JSON.parse(new TextDecoder().decode(bytes)) as { reason: string };
   const sentence = `The handler for ${name} ran, and is not run again. ${sentenceOfLoss(reason)}`;
   throw new ValueError(name, bytes, [{ message: reason }], sentence);

@@ -1,4 +1,3 @@
-import { DELAY_DISPOSAL } from '../client/client.ts';
 import type { Connection } from '../client/connection.ts';
 import { createClient } from '../client/index.ts';
 import type { RegistersOptions } from '../client/options.ts';
@@ -89,7 +88,8 @@ export function createTestRegisters(
   const processes: SpawnedProcess<unknown>[] = [];
   // Without a scope each write travels alone, so that a fault hits only one.
   const options = { timeoutMs, tryTimeoutMs, cacheBytesMax, codec, scopeOf: () => undefined } as RegistersOptions;
-  const client = createClient(backend.connection, options, () => requester);
+  // These registers end with their test, which may leave a handler hanging to act out a crash.
+  const client = createClient(backend.connection, options, () => requester, { awaitsHandlers: false });
   const time = new MembersTime((byMs) => backend.shiftTime(byMs));
   const globals = new ShiftedGlobals();
   const dispose = client[Symbol.asyncDispose].bind(client);
@@ -129,8 +129,6 @@ export function createTestRegisters(
       processes.push(spawned);
       return spawned;
     },
-    // These registers end with their test, which may leave a handler hanging to act out a crash.
-    [DELAY_DISPOSAL]: () => undefined,
     async [Symbol.asyncDispose]() {
       time.stop();
       globals.restore();

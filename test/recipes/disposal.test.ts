@@ -1,9 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'nats';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import * as z from 'zod';
 import { createRegisters, type RegisterClient, type Registers } from '../../src/index.ts';
 import { idempotentEndpoint, runIdempotent, runOnce, withIdempotencyKey } from '../../src/recipes/index.ts';
-import { startTestCluster, type TestCluster } from '../../src/testing/index.ts';
+import { createMemoryRegisters, startTestCluster, type TestCluster } from '../../src/testing/index.ts';
 import { PATIENT } from '../support/patient.ts';
 
 let cluster: TestCluster;
@@ -74,6 +75,13 @@ test('disposing of the client ends the watch and the wait of a job, whose result
   });
   expect(await within(job)).toBe('ended');
   await disposed;
+});
+
+test('disposing of test registers waits for no handler of their typed registers', async () => {
+  const registers = createMemoryRegisters();
+  const typed = registers.typed('hung', z.number());
+  await new Promise<void>((begin) => void withIdempotencyKey(typed, 'hung.a', () => new Promise<0>(() => begin())));
+  await expect(within(registers[Symbol.asyncDispose]())).resolves.toBeUndefined();
 });
 
 /** Gives up long before disposal would. */

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { BadInputError, WaitTimeoutError } from '../../src/index.ts';
+import { BadInputError, ValueError, WaitTimeoutError } from '../../src/index.ts';
 import { withIdempotencyKey } from '../../src/recipes/index.ts';
 import { createMemoryRegisters } from '../../src/testing/index.ts';
 
@@ -27,6 +27,11 @@ test('a signal ends the wait, and no handler starts once it is aborted', async (
   const signal = AbortSignal.timeout(50);
   await expect(withIdempotencyKey(registers, 'a', again, { signal })).rejects.toMatchObject({ name: 'TimeoutError' });
   await expect(withIdempotencyKey(registers, 'b', again, { signal })).rejects.toBe(signal.reason);
+});
+
+test('the claim of another key is never taken for a result', async () => {
+  const { registers } = await occupied();
+  await expect(withIdempotencyKey(registers, 'a.claim.1', again)).rejects.toThrow(ValueError);
 });
 
 test('an invalid timeoutMs is refused', async () => {

@@ -184,9 +184,14 @@ function noteOfBytes(result: unknown): Uint8Array | undefined {
   return bytesOf({ type: 'bytes', class: bytesClass }, new Uint8Array(result as ArrayBuffer));
 }
 
+/** Returns whether a value is a note of the recipes, and no result. */
+export function isRecord(bytes: Uint8Array): boolean {
+  return DECODER.decode(bytes.subarray(0, NOTE.length)) === NOTE;
+}
+
 function stepIn({ value, bytes, winner }: Decided, number: number, isOurs: boolean): Step {
   const place = { number, winner, isOurs };
-  if (DECODER.decode(bytes.subarray(0, NOTE.length)) !== NOTE) {
+  if (!isRecord(bytes)) {
     return { type: 'result', result: (value as { readonly result?: unknown }).result, ...place };
   }
   const { line, rest } = splitLine<{ 'stele/recipes': Note }>(bytes);

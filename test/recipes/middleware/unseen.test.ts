@@ -146,7 +146,8 @@ describe('a multipart parser before the middleware', () => {
 test.each(['before', 'in'])(
   'a label in request.route %s the handler is no unknown version of Express',
   async (place) => {
-    const label = (request: { route?: unknown }) => Object.assign(request, { route: { path: '/label' } });
+    const route = place === 'in' ? { path: '/label' } : Object.assign(Object.create(null), { path: '/label' });
+    const label = (request: { route?: unknown }) => Object.assign(request, { route });
     const app = expressApp();
     if (place === 'before') app.use((request, _, next) => label(request) && next());
     app.use(recipes.expressIdempotency(registers, OPTIONS));

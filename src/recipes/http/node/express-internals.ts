@@ -18,6 +18,7 @@ interface Layer {
 interface Route {
   readonly path: unknown;
   readonly stack?: readonly Layer[];
+  readonly dispatch?: unknown;
   readonly methods?: Record<string, boolean>;
 }
 
@@ -51,8 +52,8 @@ export function watchRoutes(request: NodeRequest & { route?: Route }, watcher: R
   let { route } = request;
   const set = (entered: Route | undefined) => {
     route = entered;
-    // A route is of a class. Services put plain objects here, as labels for metrics.
-    if (typeof entered !== 'object' || !entered || entered.constructor === Object) return;
+    // Services also put labels for their metrics here.
+    if (entered?.stack === undefined && entered?.dispatch === undefined) return;
     if (!(Array.isArray(entered.stack) && entered.stack.every(({ handle }) => typeof handle === 'function'))) {
       const error = unknownVersion('Express');
       watcher.onRefusal(error);
