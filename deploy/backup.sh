@@ -64,12 +64,26 @@ end_running() { if [ -n "$running" ]; then kill $running 2>/dev/null || true; wa
 
 # save MEMBER: makes and verifies its backup, as a job in the background.
 save() {
+  exec 9>&-
   running='' file=$draft/set/$1.backup
   trap 'end_running; exit 1' HUP TERM
-  # Cron mails the standard error, where stele reports its progress.
-  run backup "$file" --member "$1" 2>&1 && run verify "$file" 2>&1 && return
+  # With --json, only a failure goes to the standard error, which cron mails.
+  run backup "$file" --member "$1" --json && run verify "$file" && return
   rm -f "$file"*
   return 1
+}
+
+# save_all MEMBER...: saves them at once. It counts in `saved`, and adds the others to `failed`.
+save_all() {
+  for one; do
+    save "$one" &
+    running="$running $!"
+  done
+  for job in $running; do
+    if wait "$job"; then saved=$((saved + 1)); else failed="$failed $1"; fi
+    running=${running# "$job"}
+    shift
+  done
 }
 
 # field EXPRESSION: evaluates JavaScript on `it`, the JSON on the standard input.
@@ -150,21 +164,12 @@ needed=$(printf %s "$before" | field '(it.members.length >> 1) + 1')
 registers=$(printf %s "$before" | field 'Math.max(0, ...it.members.map((one) => one.registers))')
 # The home comes last, because it has the most work.
 members=$(printf %s "$before" | field "$ANSWERING.map((one) => one.member).reverse().join(' ')")
-saved=0
-# shellcheck disable=SC2086
-set -- $members
-# They run at once, because a restore doubts backups that began over a minute apart.
-while [ "$saved" -lt "$needed" ] && [ $# -gt 0 ]; do
-  begun=$saved
-  while [ "$begun" -lt "$needed" ] && [ $# -gt 0 ]; do
-    save "$1" 9>&- &
-    running="$running $!" begun=$((begun + 1))
-    shift
-  done
-  for job in $running; do
-    if wait "$job"; then saved=$((saved + 1)); fi
-    running=${running# "$job"}
-  done
+saved=0 failed=''
+# A restore doubts backups that began over a minute apart, so a majority begins at once. A slow link may carry only one.
+# shellcheck disable=SC2046
+save_all $(echo "$members " | cut -d ' ' -f "-$needed")
+for member in $(echo "$members " | cut -d ' ' -f "$((needed + 1))-") $failed; do
+  [ "$saved" -ge "$needed" ] || save_all "$member"
 done
 [ "$saved" -ge "$needed" ] || fail 1 "A set needs the backups of $needed members, but $saved succeeded. $UNCHANGED"
 after=$(run members list --json) || fail 1 "The members could not be asked again, for the reason above. $UNCHANGED"
@@ -179,7 +184,7 @@ if [ "$stream" != yes ] && info=$(run stream info 2>&1); then stream=yes; fi
 case $stream/${info:-} in unsaid/*'There is no stream'* | unsaid/*'JetStream does not answer'*) stream=no ;; esac
 also='' file=$draft/set/decided.stream.backup
 if [ "$stream" != no ]; then
-  if run stream backup "$file" 2>&1 && run verify "$file" 2>&1; then
+  if run stream backup "$file" && run verify "$file"; then
     also=' and of the stream'
   else
     rm -f "$file"*

@@ -49,6 +49,7 @@ test('a first backup that runs out of space reports the time 0, and leaves no se
   const failed = await execute(['prlimit', '--fsize=100', SCRIPT, directory]);
   expect(failed).toEqual({ code: 1, said: expect.stringContaining('needs the backups of 2 members, but 0') });
   expect(await snapshot()).toEqual([['.lock', 'stele-backup.prom'], 0]);
+  expect(await execute(['flock', '--nonblock', join(directory, '.lock'), 'true'])).toMatchObject({ code: 0 });
 });
 
 test('a set has private backups of a majority, and spares the home', async () => {

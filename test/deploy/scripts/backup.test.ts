@@ -9,7 +9,7 @@ import { MAIN } from '../../support/command.ts';
 import { temporaryDirectory } from '../../support/host.ts';
 import { longTest } from '../../support/long.ts';
 import { quoted } from '../engines/shell.ts';
-import { type Fault, type NumberedCall, type Performer, prints, Stage } from './stage.ts';
+import { type Fault, fails, type NumberedCall, type Performer, prints, Stage } from './stage.ts';
 
 const COMPLETE = ['decided.stream.backup', 'n2.backup', 'n3.backup'];
 
@@ -65,6 +65,14 @@ test('the backups of the members begin together, because a restore doubts those 
     call.args[0] === 'backup' ? `${awaitOther}; [ $# = 2 ] && ${recorded(call)}` : recorded(call);
   expect(await backUp(together)).toMatchObject({ code: 0 });
   expect(await filesOf('latest')).toEqual(COMPLETE);
+});
+
+test('members that fail together, as on a slow link, are tried one at a time', async () => {
+  let tries = 0;
+  const crowded: Performer = (call) => (call.args[0] === 'backup' && ++tries <= 2 ? fails('too slow') : recorded(call));
+  expect(await backUp(crowded)).toMatchObject({ code: 0, stderr: 'too slow\ntoo slow\n' });
+  expect(await filesOf('latest')).toHaveLength(COMPLETE.length);
+  expect(await backUp(recorded)).toMatchObject({ code: 0 });
 });
 
 longTest.each(['an error', 'a hang'] as const)(
