@@ -8,6 +8,8 @@ import { build } from 'esbuild';
 const ROOT = join(import.meta.dirname, '..');
 const PAGE = join(ROOT, 'page');
 const GZIPPED_BYTES_MAX = 150_000;
+/** The modules of Node that the simulation needs in a browser. */
+export const STAND_INS = { 'node:zlib': join(PAGE, 'simulated/zlib.ts') };
 
 /**
  * Builds the page into one HTML file that needs no other, and allows nothing else by its policy.
@@ -47,7 +49,7 @@ export async function bundle(entry: string): Promise<string> {
     format: 'esm',
     target: 'es2022',
     tsconfig: join(PAGE, 'tsconfig.json'),
-    alias: { 'node:zlib': join(PAGE, 'simulated/zlib.ts') },
+    alias: STAND_INS,
     bundle: true,
     minify: true,
     write: false,

@@ -7,7 +7,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { hashOf } from '../../page/simulated/hash.ts';
 import { runScenario } from '../../page/simulated/run.ts';
-import { buildPage } from '../../scripts/build-page.ts';
+import { buildPage, STAND_INS } from '../../scripts/build-page.ts';
 import { quorumOf } from '../faults/simulation/controls/seeded-bugs.ts';
 import { writeFailure } from '../faults/simulation/failure-recording.ts';
 import { drawOptions } from '../faults/simulation/options.ts';
@@ -53,6 +53,7 @@ test('a seed gives the same events in Node and in Chromium', async () => {
       contents: "export * from './run.ts'; export * from './hash.ts';",
       resolveDir: join(import.meta.dirname, '../../page/simulated'),
     },
+    alias: STAND_INS,
     ...{ platform: 'browser', format: 'iife', globalName: 'simulated', bundle: true, write: false },
   });
   const page = await browser.newPage();
