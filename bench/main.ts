@@ -11,8 +11,6 @@ const BENCHMARKS: Record<string, readonly [file: string, description: string]> =
   overload: ['overload/main.ts', 'more requests than the members can serve'],
   slow: ['slow/main.ts', 'slow disks, and twice the capacity, beside JetStream KV and etcd'],
   lead: ['lead/main.ts', 'changes of leader with the recipe lead, beside the election of etcd3'],
-  cells: ['cells/main.ts', 'values that change, with the recipe Cell, beside JetStream KV and etcd'],
-  locks: ['locks/main.ts', 'the recipe withLock, beside JetStream KV and the lock of etcd3'],
   groups: ['groups.ts', 'writes to one group and to three'],
   moves: ['moves.ts', 'the disk space that the moves of retirement marks take'],
   salvage: ['salvage.ts', 'a new cluster from damaged stores, beside one from intact stores'],

@@ -24,7 +24,9 @@ const program = new Command('npm run bench -- release')
   .description('Measures this release beside JetStream KV and etcd, and writes the figures into the documentation.')
   .option('--parts <list>', `measure these again: ${PARTS.join(', ')} (default: the unfinished ones)`, words(PARTS))
   .addOption(
-    beforeOption('in all parts but regions, machine, network and lead; it is shown, but not written into the pages'),
+    beforeOption(
+      'in all parts but regions, machine, network, recipes and lead; it is shown, but not written into the pages',
+    ),
   )
   .addOption(etcdOption())
   .addHelpText('after', MORE)

@@ -13,6 +13,7 @@ import { ROOT, writePages } from './pages.ts';
 import { measureFailover } from './parts/failover.ts';
 import { measureFreeze } from './parts/freeze.ts';
 import { measureLead } from './parts/lead.ts';
+import { measureRecipes } from './parts/recipes.ts';
 import { measureRegions } from './parts/regions.ts';
 import { measureMachine, measureNetwork } from './parts/requests.ts';
 import { type Run, type RunOptions, runOf } from './parts/run.ts';
@@ -34,6 +35,7 @@ const MEASURE = {
   'slow-leader': measureSlowLeader,
   slow: (run: Run) => measureSlow(run, { ...DISKS, ...FLOODS }),
   calls: (run: Run) => measureSlow(run, LIBRARY_FLOODS),
+  recipes: measureRecipes,
   lead: measureLead,
   values: measureValues,
   size: (run: Run) => measureSize(run, 'size', run.keys[0]),

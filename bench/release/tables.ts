@@ -122,6 +122,16 @@ const LAYOUTS: Record<string, Layout> = {
       ]),
     ]),
   ],
+  recipes: [
+    '',
+    {
+      'swap.create.256.perSecond': '`compareAndSet` on 256 cells, per second',
+      'counter.create.48.perSecond': '48 callers on three connections add to one counter, per second',
+      'get.read.256.perSecond': '`get` of 256 unchanged cells, per second',
+      'lock.create.256.perSecond': 'take and release 256 locks, per second',
+      'handover.p50Ms': 'hand one lock from process to process, p50, ms',
+    },
+  ],
   lead: [
     'milliseconds until the successor works',
     {
@@ -155,6 +165,8 @@ const SUMMARY: readonly Layout[] = [
     'Without that delay',
     {
       'machine.create.1.p50Ms': 'Latency of a lone write, p50 (ms)',
+      'swap.create.256.perSecond': '`compareAndSet` per second, on 256 cells',
+      'lock.create.256.perSecond': 'Locks taken and released per second, 256 at once',
       'leader.cpu.p90Ms': 'The leader gets a fifth of a CPU: p90 of writes, from the fifth second (ms)',
       'freeze.write.early.failed': 'The leader freezes: failed writes in the first 10 seconds, of 500',
       'regions.50.p50': 'Three regions, 50 writes per second: median latency in the slowest region (round trips)',

@@ -1,6 +1,6 @@
 import { equal, ok } from 'node:assert/strict';
-import { CONNECT } from '../../cells/load/stores.ts';
-import { WORKLOADS, type WorkloadId } from '../../cells/load/workloads.ts';
+import { CONNECT } from '../../cells/stores.ts';
+import { WORKLOADS, type WorkloadId } from '../../cells/workloads.ts';
 import { freshPrefix } from '../../harness/prepare.ts';
 import { connectLocker } from '../../locks/lockers.ts';
 import { freshNames, textOf, watchKv } from '../registers.ts';

@@ -1,6 +1,6 @@
-import type { Figure } from '../../harness/client.ts';
-import { measure } from '../../load.ts';
-import { parseOptions } from '../../service/load/options.ts';
+import type { Figure } from '../harness/client.ts';
+import { measure } from '../load.ts';
+import { parseOptions } from '../service/load/options.ts';
 import { CONNECT } from './stores.ts';
 import { WORKLOADS, type WorkloadId } from './workloads.ts';
 

@@ -1,8 +1,8 @@
 import { pathToFileURL } from 'node:url';
 import { connect } from 'nats';
-import { createEtcdClient } from '../../harness/systems/etcd-library.ts';
-import type { Options } from '../../service/load/options.ts';
-import { PATIENCE_MS } from '../../service/load/store.ts';
+import { createEtcdClient } from '../harness/systems/etcd-library.ts';
+import type { Options } from '../service/load/options.ts';
+import { PATIENCE_MS } from '../service/load/store.ts';
 
 type Target = Pick<Options, 'servers' | 'library' | 'bucket'>;
 
@@ -28,8 +28,8 @@ export const CONNECT = { stele: connectStele, jetstream: connectJetStream, etcd:
 
 async function connectStele({ servers, library }: Target): Promise<Store> {
   const url = pathToFileURL(library);
-  const { createRegisters }: typeof import('../../../src/index.ts') = await import(url.href);
-  const { Cell }: typeof import('../../../src/recipes/index.ts') = await import(new URL('recipes/index.js', url).href);
+  const { createRegisters }: typeof import('../../src/index.ts') = await import(url.href);
+  const { Cell }: typeof import('../../src/recipes/index.ts') = await import(new URL('recipes/index.js', url).href);
   const connection = await connect({ servers });
   const registers = createRegisters(connection, { timeoutMs: PATIENCE_MS });
   const open = (name: string): Counter => {
