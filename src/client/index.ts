@@ -9,6 +9,7 @@ import { DecidedCache } from './decisions/mirror.ts';
 import { ClientOperations } from './operations.ts';
 import { assertBytes, assertDuration, assertOptions, type RegistersOptions } from './options.ts';
 import type { RegisterClient } from './registers.ts';
+import { firstToken } from './requests/attempt.ts';
 import { Requester } from './requests/requester.ts';
 import { EXACT_JSON } from './values.ts';
 
@@ -86,12 +87,6 @@ export function createClient(
     calls: awaitsHandlers ? [new Set()] : [],
     startingReaders: new Set(),
   });
-}
-
-/** Returns the first token of a name. Undefined if it is the only one, because no other name could share that scope. */
-function firstToken(name: string): string | undefined {
-  const dot = name.indexOf('.');
-  return dot === -1 ? undefined : name.slice(0, dot);
 }
 
 function assertConnection(connection: Partial<Connection> | undefined): void {

@@ -151,6 +151,11 @@ export class Call implements FrameEntry {
     });
   }
 
+  /** Calls with the same first token reach the same group, whatever their scopes. */
+  get token(): string | undefined {
+    return firstToken(this.name);
+  }
+
   get deadlineMs(): number {
     return this.cancelToken.deadlineMs;
   }
@@ -177,4 +182,10 @@ export class Call implements FrameEntry {
     this.cancelToken.end();
     return this.#isSent;
   }
+}
+
+/** Returns the first token of a name. Undefined if it is the only one, because no other name could share that scope. */
+export function firstToken(name: string): string | undefined {
+  const dot = name.indexOf('.');
+  return dot === -1 ? undefined : name.slice(0, dot);
 }

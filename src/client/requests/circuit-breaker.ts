@@ -95,8 +95,8 @@ export class CircuitBreaker {
   }
 
   /** Records that a request is overdue, or that no member could serve it. */
-  noteFailure(last: Failed, scope: string | undefined, sentMs: number): void {
-    this.#held.noteFailure(scope);
+  noteFailure(last: Failed, token: string | undefined, sentMs: number): void {
+    this.#held.noteFailure(token);
     const { tryTimeoutMs, roundTrip } = this.#options;
     const nowMs = performance.now();
     const earlier = nowMs < (this.#failures?.untilMs ?? NEVER) ? this.#failures : undefined;
@@ -107,21 +107,21 @@ export class CircuitBreaker {
   }
 
   /** Records that a request was answered for some of its calls, also late. */
-  noteAnswer(signs: ReplySigns, scope: string | undefined, sentMs: number, nowMs: number): void {
+  noteAnswer(signs: ReplySigns, token: string | undefined, sentMs: number, nowMs: number): void {
     if (this.isSilent(nowMs)) {
       this.#slowStart = new SlowStart(nowMs);
       this.#slowUntilMs = nowMs + LINGER_MS;
     }
-    this.#held.noteAnswer(scope);
+    this.#held.noteAnswer(token);
     this.#answeredMs = nowMs;
     this.#failures = undefined;
     this.#silentUntilMs = NEVER;
     if (!this.isHolding(nowMs)) return;
     const isQuick = this.#slowStart.noteAnswer(signs, sentMs, nowMs);
-    this.#release(nowMs, isQuick ? scope : undefined);
+    this.#release(nowMs, isQuick ? token : undefined);
   }
 
-  /** @param served a scope that goes first, because it was answered. */
+  /** @param served a first token that goes first, because it was answered. */
   #release(nowMs: number, served?: string): void {
     const start = this.#slowStart;
     while (start.credit >= 1) {
@@ -134,9 +134,9 @@ export class CircuitBreaker {
   }
 
   /** A call whose group may be healthy, and that has no time to wait for its turn, takes the probe of the next tick. */
-  #mayProbeEarly({ tryMs, scope }: Call, nowMs: number): boolean {
+  #mayProbeEarly({ tryMs, token }: Call, nowMs: number): boolean {
     const isDue = this.isSilent(nowMs) && nowMs >= this.#probedEarlyMs + EARLY_TICKS * this.#tickMs;
-    return isDue && tryMs < this.#options.tryTimeoutMs && !this.#held.hasFailed(scope);
+    return isDue && tryMs < this.#options.tryTimeoutMs && !this.#held.hasFailed(token);
   }
 
   /** The newest call has the most time to hear its answer. */

@@ -1,23 +1,23 @@
 import type { Call } from './attempt.ts';
 
-/** The number of scopes that are remembered as failed. Beyond it, all are forgotten. */
+/** The number of first tokens that are remembered as failed. Beyond it, all are forgotten. */
 const FAILED_MAX = 1_000;
 
 interface Lane {
   /** Undefined for the calls that have none. */
-  readonly scope: string | undefined;
+  readonly token: string | undefined;
   calls: Call[];
 }
 
 /**
- * A fair queue of calls. Retries get every second turn. First attempts have a lane for each scope: the lanes take turns,
- * and a new one goes first, unless its scope has failed. So the calls for a stalled group cannot keep those for a healthy
- * one waiting.
+ * A fair queue of calls. Retries get every second turn. First attempts have a lane for each first token: the lanes take
+ * turns, and a new one goes first, unless its token has failed. So the calls for a few tokens of a stalled group cannot
+ * keep those for a healthy one waiting.
  */
 export class HeldCalls {
   readonly #lanes = new Map<string | undefined, Lane>();
-  readonly #retries: Lane = { scope: undefined, calls: [] };
-  /** The scopes that have had no answer since a request of theirs failed. */
+  readonly #retries: Lane = { token: undefined, calls: [] };
+  /** The tokens that have had no answer since a request of theirs failed. */
   readonly #failed = new Set<string | undefined>();
   #isTurnOfRetries = false;
   /** The last one has the next turn. Some may be empty. */
@@ -29,25 +29,25 @@ export class HeldCalls {
   }
 
   /** Returns whether a call would be the first in its lane. */
-  isFirst({ isRetry, scope }: Call): boolean {
-    return !isRetry && !this.#lanes.get(scope)?.calls.length;
+  isFirst({ isRetry, token }: Call): boolean {
+    return !isRetry && !this.#lanes.get(token)?.calls.length;
   }
 
-  hasFailed(scope: string | undefined): boolean {
-    return this.#failed.has(scope);
+  hasFailed(token: string | undefined): boolean {
+    return this.#failed.has(token);
   }
 
-  noteFailure(scope: string | undefined): void {
+  noteFailure(token: string | undefined): void {
     if (this.#failed.size >= FAILED_MAX) this.#failed.clear();
-    this.#failed.add(scope);
+    this.#failed.add(token);
   }
 
-  noteAnswer(scope: string | undefined): void {
-    this.#failed.delete(scope);
+  noteAnswer(token: string | undefined): void {
+    this.#failed.delete(token);
   }
 
   add(call: Call): void {
-    (call.isRetry ? this.#retries : this.#laneOf(call.scope)).calls.push(call);
+    (call.isRetry ? this.#retries : this.#laneOf(call.token)).calls.push(call);
     this.#size += 1;
   }
 
@@ -58,15 +58,15 @@ export class HeldCalls {
     for (let lane = this.#turns.pop(); lane !== undefined; lane = this.#turns.pop()) {
       const call = this.#takeFrom(lane, end);
       if (lane.calls.length > 0) this.#turns.unshift(lane);
-      else this.#lanes.delete(lane.scope);
+      else this.#lanes.delete(lane.token);
       if (call !== undefined) return call;
     }
     return this.#takeFrom(this.#retries, end);
   }
 
-  /** Removes the oldest first attempt of a scope, out of turn. */
-  takeOf(scope: string): Call | undefined {
-    const lane = this.#lanes.get(scope);
+  /** Removes the oldest first attempt of a token, out of turn. */
+  takeOf(token: string): Call | undefined {
+    const lane = this.#lanes.get(token);
     return lane && this.#takeFrom(lane, 'oldest');
   }
 
@@ -75,18 +75,18 @@ export class HeldCalls {
     const all = [this.#retries, ...this.#turns];
     const taken = all.flatMap(({ calls }) => calls.filter(isTaken));
     for (const lane of all) lane.calls = lane.calls.filter((call) => !isTaken(call));
-    for (const { scope, calls } of this.#turns) if (calls.length === 0) this.#lanes.delete(scope);
+    for (const { token, calls } of this.#turns) if (calls.length === 0) this.#lanes.delete(token);
     this.#turns = this.#turns.filter(({ calls }) => calls.length > 0);
     this.#size -= taken.length;
     return taken;
   }
 
-  #laneOf(scope: string | undefined): Lane {
-    const known = this.#lanes.get(scope);
+  #laneOf(token: string | undefined): Lane {
+    const known = this.#lanes.get(token);
     if (known !== undefined) return known;
-    const lane = { scope, calls: [] };
-    this.#lanes.set(scope, lane);
-    if (this.hasFailed(scope)) this.#turns.unshift(lane);
+    const lane = { token, calls: [] };
+    this.#lanes.set(token, lane);
+    if (this.hasFailed(token)) this.#turns.unshift(lane);
     else this.#turns.push(lane);
     return lane;
   }

@@ -40,7 +40,7 @@ interface OutboxOptions {
 
 /** A message that was sent. */
 interface Sent {
-  readonly scope: string | undefined;
+  readonly token: string | undefined;
   readonly sentMs: number;
   /** Whether an earlier attempt may have started one of its calls. */
   readonly isRepeat: boolean;
@@ -114,7 +114,7 @@ export class Outbox {
       isRepeat,
       tracker: overtaking?.trackerOf(call.name),
     });
-    this.#learn(result, { scope: call.scope, sentMs, isRepeat });
+    this.#learn(result, { token: call.token, sentMs, isRepeat });
     return result;
   }
 
@@ -130,7 +130,7 @@ export class Outbox {
       isRepeat,
       tracker: this.#shared.overtaking?.trackerOf(first.name),
     });
-    this.#learn(results, { scope: first.scope, sentMs, isRepeat });
+    this.#learn(results, { token: first.token, sentMs, isRepeat });
     return results;
   }
 
@@ -146,13 +146,13 @@ export class Outbox {
   /** Learns from the result of a message. Of a late one only an answer counts, because its failure is old news. */
   #learn(result: Attempt | BatchAttempt, sent: Sent, isLate = false): void {
     const { breaker, overload } = this.#shared;
-    const { scope, sentMs, isRepeat } = sent;
+    const { token, sentMs, isRepeat } = sent;
     if ('late' in result) void result.late?.then((late) => this.#learn(late, sent, true));
     const signs = signsOf(result, this.#options.hasEffects);
     const { answered, isWon, isRead, isRefused } = signs;
     if (answered === 0) {
       const failed = isLate || this.#options.requester.losesNothing ? undefined : outageIn(result);
-      if (failed !== undefined) breaker.noteFailure(failed, scope, sentMs);
+      if (failed !== undefined) breaker.noteFailure(failed, token, sentMs);
       return;
     }
     const nowMs = performance.now();
@@ -160,7 +160,7 @@ export class Outbox {
     if (isWon || isRead || isRefused) this.#roundTrip.note(nowMs - sentMs, isNew && (isWon || isRead));
     if (isWon && isNew) overload.noteWin(nowMs - sentMs);
     if (isRefused) overload.noteRefusal(nowMs);
-    breaker.noteAnswer(signs, scope, sentMs, nowMs);
+    breaker.noteAnswer(signs, token, sentMs, nowMs);
   }
 
   /** Returns the scope of a call. Undefined if it always travels alone. */

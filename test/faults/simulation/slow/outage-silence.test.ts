@@ -171,6 +171,22 @@ test.each([
   }),
 );
 
+test('first tokens tell a healthy group from a silent one, also if no call has a scope', () =>
+  inOutage('all members are frozen', async (connection) => {
+    serve(connection, 1, 'register.write.other.*');
+    const registers = createRegisters(connection, { scopeOf: () => undefined });
+    const stuck = offer({ perSecond: 100, warmupMs: 0, durationMs: 20_000 }, (at) =>
+      registers.write(`stuck.${at}`, 1).catch(() => undefined),
+    );
+    for (let at = 0; at < 4; at += 1) {
+      await sleep(3_130);
+      const startedMs = performance.now();
+      await registers.write(`other.${at}`, 1);
+      expect(performance.now() - startedMs).toBeLessThan(400);
+    }
+    await stuck;
+  }));
+
 test('hasty calls to frozen members leave no faster than others', () =>
   inOutage('all members are frozen', async (connection) => {
     const registers = createRegisters(connection);
