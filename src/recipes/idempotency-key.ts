@@ -137,9 +137,9 @@ async function keep(registers: Registers, key: string, result: unknown, persist:
 function resultIn({ name, value, bytes, winner }: Found): unknown {
   const bytesClass = classInOpId(winner);
   if (bytesClass !== undefined) return bytesAs(bytesClass, bytes);
-  if (!isRecord(bytes)) return value;
   // The key is the name of another key's claim.
-  if (!isNote(bytes)) throw foreignValue({ name, bytes }, 'the result of a handler');
+  if (isRecord(bytes)) throw foreignValue({ name, bytes }, 'the result of a handler');
+  if (!isNote(bytes)) return value;
   const { reason } = JSON.parse(new TextDecoder().decode(bytes)) as { reason: string };
   const sentence = `The handler for ${name} ran, and is not run again. ${sentenceOfLoss(reason)}`;
   throw new ValueError(name, bytes, [{ message: reason }], sentence);

@@ -34,6 +34,17 @@ test('the claim of another key is never taken for a result', async () => {
   await expect(withIdempotencyKey(registers, 'a.claim.1', again)).rejects.toThrow(ValueError);
 });
 
+test('a result may begin like a claim', async () => {
+  const result = { 'stele/recipes': 1 };
+  expect(await withIdempotencyKey(createMemoryRegisters(), 'a', async () => result)).toEqual(result);
+});
+
+test.each([null, 5, { 'stele/recipes': 1 }])('the result %j in the place of a claim is skipped', async (value) => {
+  const registers = createMemoryRegisters();
+  await registers.write('a.claim.1', value);
+  expect(await withIdempotencyKey(registers, 'a', again)).toBe('again');
+});
+
 test('an invalid timeoutMs is refused', async () => {
   const { registers } = await occupied();
   await expect(withIdempotencyKey(registers, 'b', again, { timeoutMs: Number.NaN })).rejects.toThrow(BadInputError);

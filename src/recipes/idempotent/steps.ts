@@ -184,15 +184,15 @@ function noteOfBytes(result: unknown): Uint8Array | undefined {
   return bytesOf({ type: 'bytes', class: bytesClass }, new Uint8Array(result as ArrayBuffer));
 }
 
-/** Returns whether a value is a note of the recipes, and no result. */
+/** Returns whether a value is a note, and no result. The JSON of a result has no line break. */
 export function isRecord(bytes: Uint8Array): boolean {
-  return DECODER.decode(bytes.subarray(0, NOTE.length)) === NOTE;
+  return DECODER.decode(bytes.subarray(0, NOTE.length)) === NOTE && bytes.includes(0x0a);
 }
 
 function stepIn({ value, bytes, winner }: Decided, number: number, isOurs: boolean): Step {
   const place = { number, winner, isOurs };
   if (!isRecord(bytes)) {
-    return { type: 'result', result: (value as { readonly result?: unknown }).result, ...place };
+    return { type: 'result', result: (value as { readonly result?: unknown } | null)?.result, ...place };
   }
   const { line, rest } = splitLine<{ 'stele/recipes': Note }>(bytes);
   const note = line['stele/recipes'];
