@@ -28,7 +28,7 @@ docs/RETIRE.md has more.
 
 A time mark is refused if most ids below the name have impossible times: they are random, and some
 look old by chance. So it needs the count, unless the disks are too full for that or this user may
-not list. Other rules go on without it.
+not list. With groups, the user must be permitted to read and list. Other rules go on without it.
 
 The idempotency keys of a scope have their mark on <scope>._keys. Use that name: a time mark on the
 scope itself is refused, unless it has one already.
