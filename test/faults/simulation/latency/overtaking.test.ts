@@ -65,8 +65,10 @@ describe('beside a frozen home', () => {
 
 describe('requests that are overtaken honestly', () => {
   const delayed = (delayMs: number) => (world: ServiceWorld) => {
-    world.nats.delaysOf = ({ subject }) =>
-      /^register\.(batch\.)?(write|read)\.far(\.slow|$)/.test(subject) ? [delayMs] : undefined;
+    world.nats.delaysOf = ({ subject, bytes }) => {
+      const hasSlowName = subject.includes('far.slow') || Buffer.from(bytes).includes('far.slow');
+      return hasSlowName && /^register\.(batch\.)?(write|read)\./.test(subject) ? [delayMs] : undefined;
+    };
   };
   const everyOther =
     (every: number, near = 'near') =>
