@@ -156,7 +156,7 @@ export const HARMLESS: Reasons = {
   },
   'node/roles/reader/reader.ts': {
     'QuorumReader.read': [[UNSHARED, 'current !== undefined && this.#context.rules.mayJoin(current.isSent) ⟶ false']],
-    'QuorumReader.#startRead': [[UNSHARED, 'false ⟶ true']],
+    'QuorumReader.#startRead': [[UNSHARED, 'false ⟶ true', 'this.#joinable.set(name, read); ⟶ ;']],
     'QuorumReader.#lookUp': [
       [
         'A read that nobody waits for would be looked up. No answer changes.',
@@ -391,7 +391,11 @@ export const HARMLESS: Reasons = {
     fillStore: [['Adding no entries saves nothing.', 'from < log.length ⟶ from <= log.length']],
     add: [
       ['A decided register always has a proposal.', 'known.accepted !== null ⟶ true'],
-      ['The epoch of a decision never counts, so forgetting it only saves memory.', 'decided ⟶ false'],
+      [
+        'The epoch of a decision never counts, so forgetting it only saves memory.',
+        'decided ⟶ false',
+        'epochs.delete(name); ⟶ ;',
+      ],
     ],
     replaces: [
       ['A register without a proposal has no epoch, so every epoch is later.', 'known.accepted === null ⟶ false'],

@@ -25,7 +25,7 @@ test('a request succeeds only once a majority has applied its entry', async () =
   expect([stores[0].retired.covers('a'), results]).toEqual([true, []]);
   await stores[1].retire('a');
   await clock.pass(100);
-  expect(results).toEqual([{ outcome: 'retired', isNew: true }]);
+  expect([results, clock.timers]).toEqual([[{ outcome: 'retired', isNew: true }], 0]);
 });
 
 test('a repeated request adds no entry, and waits for a majority too', async () => {

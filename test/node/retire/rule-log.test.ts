@@ -109,6 +109,13 @@ describe('catching up', () => {
     expect(await catchUp(operationTimeoutMs)).toBe(2_000);
   });
 
+  test('gives the third clock its whole grace, also beyond the time of an operation', async () => {
+    const { stores, delay, catchUp } = withClocks();
+    delay(stores[1], operationTimeoutMs - 1);
+    delay(stores[2], operationTimeoutMs + 10);
+    expect(await catchUp(operationTimeoutMs + 50)).toBe(2_000);
+  });
+
   test('counts no member that is gone, was never met, or is in another epoch', async () => {
     const { stores, catchUp } = withClocks();
     stores[1].onPull = () => Promise.reject(new GoneError('n2'));

@@ -81,6 +81,14 @@ describe('a register is fast-proposed once in a life', () => {
   });
 });
 
+test('the own learner hears of a fast accept once it is chosen', async () => {
+  const { task, fastPropose, choose, asked, chosen } = world();
+  await fastPropose(task('a'));
+  expect(chosen).toEqual([]);
+  await choose();
+  expect(chosen).toEqual([asked[0]?.fastAccept]);
+});
+
 test('what is fast-proposed may have been started from then on', async () => {
   const { task, fastPropose } = world();
   const one = task('a');

@@ -36,6 +36,7 @@ export function world({ self = 'n1', batchBytesMax = 10_000, settings = {} } = {
   const told: string[] = [];
   const noted: string[] = [];
   const learned: string[] = [];
+  const chosen: FastAccept[] = [];
   const wentOn: Undecided[] = [];
   const { context, store, clock, events, failures } = contextOf({
     self,
@@ -80,7 +81,7 @@ export function world({ self = 'n1', batchBytesMax = 10_000, settings = {} } = {
       learned.push(...namesOf(decides));
       for (const { name } of decides) for (const task of tasks) if (task.name === name) task.isDone = true;
     },
-    onOwnChosen: () => undefined,
+    onOwnChosen: (fastAccept: FastAccept) => chosen.push(fastAccept),
   };
   const acceptor = { floor: NO_BALLOT };
   const proposer = new Proposer(context, messenger as unknown as Messenger, learning as unknown as Learner, acceptor);
@@ -129,6 +130,7 @@ export function world({ self = 'n1', batchBytesMax = 10_000, settings = {} } = {
       told,
       noted,
       learned,
+      chosen,
       wentOn,
       events,
       failures,

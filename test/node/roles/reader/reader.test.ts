@@ -65,7 +65,7 @@ function world({ loadFails = undefined as Error | undefined, passOn = undefined 
     await settled();
     return answer;
   };
-  return { read, store, clock, stored, asked, finishing, answering, found, learned, failures };
+  return { reader, read, store, clock, stored, asked, finishing, answering, found, learned, failures };
 }
 
 const nothing = (name = 'r'): Reply => ({ type: 'held', name, accepted: null });
@@ -279,6 +279,13 @@ test('an observer passes on only the reads that its store cannot answer, and ask
   stored.set('known', { promised: ACCEPTED.ballot, accepted: ACCEPTED, decided: true });
   for (const name of ['retired', 'known', 'new']) await read(name);
   expect([passed, asked]).toEqual([['new'], []]);
+});
+
+test('a read that waits is handed back when the member goes on in another epoch', async () => {
+  const { reader, read } = world();
+  const answer = await read();
+  reader.handBack();
+  expect(answer.results).toEqual([undefined]);
 });
 
 test('a read of a name that this store has retired is refused, and nobody is asked', async () => {

@@ -74,7 +74,7 @@ const CONTROLS = [
   {
     fault: reset('n1'),
     // Few seeds have an announcement on its way at the reset.
-    seed: 31,
+    seed: 96,
     mistake: 'a fast proposer that trusts what it sent before a reconnect',
     plant: () => vi.spyOn(Announcer.prototype, 'onReconnect').mockReturnValue(),
     property: IS_ANNOUNCED,
