@@ -82,6 +82,7 @@ test.each<[string, (ErasureAnswer | undefined)[], boolean, object | undefined]>(
   ['it cannot tell', [found(2), { error: 'away' }], false, { ...unknown('away'), erasedEntries: 2 }],
   ['no member can erase it', [DENIED], false, KEPT],
   ['only a member of 0.10.0 would purge it', [found(0, { storage: UNDELETABLE }), DENIED], false, KEPT],
+  ['a rule is under way', [found(1)], false, { state: 'erasing', erasedEntries: 1 }],
   [
     'a rule is not done',
     [found(1), found(0, { problem: 'full' })],

@@ -36,6 +36,12 @@ export const HARMLESS: Reasons = {
         'b.erasedEntries > a.erasedEntries ⟶ b.erasedEntries >= a.erasedEntries',
       ],
     ],
+    doubtAboutReports: [
+      ['The added element has no count of entries, so it is never found.', '[] ⟶ ["Stryker was here"]'],
+    ],
+  },
+  'cli/admin/recovery/salvage-verdict.ts': {
+    'Witnesses.areMajority': [[SHORTCUT, 'this.#majorities.set(key, isMajority); ⟶ ;']],
   },
   'protocol/acceptor.ts': {
     onRequest: [[EXHAUSTIVE, 'default: return unreachable(request); ⟶ default:']],

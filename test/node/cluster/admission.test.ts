@@ -32,6 +32,12 @@ test('a process that is refused does not count as heard, even if it is the known
   expect(statusOf('n2')?.up).toBe(false);
 });
 
+test('the heartbeat of a process that is admitted counts as hearing it', async () => {
+  const { heartbeatOf, meet, statusOf } = world();
+  await meet(heartbeatOf('n2'));
+  expect(statusOf('n2')?.up).toBe(true);
+});
+
 describe('the release of a process', () => {
   const HEX = '0a1b2c3d4e5f6a7b';
   const TOO_OLD = [

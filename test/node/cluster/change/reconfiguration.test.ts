@@ -142,9 +142,17 @@ describe('a store enters the chosen epoch by itself', () => {
     const { store, steps, parts, learn } = world();
     const enter = vi.spyOn(store, 'enter');
     await learn(CHOICE);
-    for (const stop of [parts.proposer.stop, parts.acceptor.stopVoting, parts.peers.stop])
+    for (const stop of [parts.proposer.stop, parts.acceptor.stopVoting, parts.peers.stop, parts.catchUp.stop])
       expect(stop).toHaveBeenCalledBefore(enter);
     expect([parts.presence.stop.mock.calls, steps]).toEqual([[[true]], ['MOVED']]);
+  });
+
+  test('and then gives up the lead, and hands its writes and reads back', async () => {
+    const { store, parts, learn } = world();
+    const enter = vi.spyOn(store, 'enter');
+    await learn(CHOICE);
+    for (const call of [parts.leadership.stop, parts.tasks.handBack, parts.reader.handBack])
+      expect(call).toHaveBeenCalledAfter(enter);
   });
 
   test('and skips the other sealed journals up to their seals, unless it has followed them further', async () => {

@@ -70,6 +70,15 @@ describe('a request for seals ends', () => {
     expect(own.isDone).toBe(true);
   });
 
+  test('not at the end of the phase, if enough have answered just before it', async () => {
+    const { own, clock, sealOwn, answer } = world();
+    await sealOwn();
+    await clock.pass(DEFAULT_SETTINGS.phaseTimeoutMs - 1);
+    answer('n2');
+    await clock.pass(99);
+    expect(own.isDone).toBe(false);
+  });
+
   test('not shortly after too few have', async () => {
     const { own, clock, sealOwn, answer } = world(['n1', 'n2', 'n3', 'n4', 'n5']);
     await sealOwn();
