@@ -42,7 +42,7 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
     name: 'work that runs again after a lost lease',
     scene: CUT_OFF,
     property: RUNS_ONCE,
-    edit: ['with-lock.ts', 'throw loss;', 'await work(new Granted(ticket.token, hold));'],
+    edit: ['with-lock.ts', 'throw loss;', 'await work(heldLock(ticket.token, hold));'],
   },
   {
     name: 'a holder that answers no question',

@@ -57,7 +57,7 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
   },
   {
     name: 'an abort that frees the keys which the owner had',
-    seed: 8,
+    seed: 31,
     ...OF_KEYS,
     edit: ['unique-keys/key.ts', 'bytesOfNote(holdings)', 'bytesOfNote({})'],
   },
@@ -89,7 +89,8 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
 /** Plays the scene of a bug with one seed after the other. Returns the first that shows it, if any does. */
 export async function seedThatShows(bug: SeededBug): Promise<number | undefined> {
   const recipes = await recipesWith(bug);
-  for (let seed = bug.seed ?? 1; seed <= SEEDS_MAX; seed += 1) {
+  const first = bug.seed ?? 1;
+  for (let seed = first; seed < first + SEEDS_MAX; seed += 1) {
     const { violations } = await Run.play(seed, bug.scene, recipes);
     if (violations.some(({ property }) => property === bug.property)) return seed;
   }
