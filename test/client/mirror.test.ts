@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import { createRegisters, type Registers } from '../../src/index.ts';
-import { createDecisionsStream, jetStreamConfig, publishDecisions } from '../support/decisions-stream.ts';
+import { createDecisionsStream, isInStream, jetStreamConfig, publishDecisions } from '../support/decisions-stream.ts';
 import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { undo } from '../support/undo.ts';
@@ -16,10 +16,11 @@ beforeEach(async () => {
   await createDecisionsStream(world.client);
 });
 
-/** Decides registers, and publishes that as a member does. */
+/** Decides registers, publishes that as a member does, and waits until the stream has it. */
 async function decide(...names: string[]): Promise<void> {
   for (const name of names) world.member.hold(name, '"alice"', 'op-1');
   await publishDecisions(world.client, names);
+  for (const name of names) await expect.poll(() => isInStream(world.client, name)).toBe(true);
 }
 
 test('a mirror answers what is decided with no request, and asks for the rest', async () => {

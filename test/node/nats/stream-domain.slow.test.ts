@@ -61,6 +61,8 @@ test('a stream that is out of reach is not taken for erased, even after a restar
   await registers.write('users.1', 1);
   expect(await stele('stream', 'create', '--jetstream-domain', 'hub')).toMatchObject({ code: 0 });
   await registers.write('users.17', 1);
+  // The cut must not lose the decision on its way to the stream.
+  expect(await stele('watch', 'users.17', '--from', 'start', '--jetstream-domain', 'hub')).toMatchObject({ code: 0 });
   wire.cut();
   await registers.retire('users.17');
   await expect.poll(verdict).toBe('erased: not known, the stream is unknown');
