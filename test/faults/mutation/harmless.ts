@@ -269,6 +269,7 @@ export const HARMLESS: Reasons = {
         'clock.now() - askedMs ⟶ clock.now() + askedMs',
         '2 * attempt ⟶ 2 / attempt',
       ],
+      ['Only the timer itself begins a further attempt, so it has fired.', 'clock.clearTimeout(timer); ⟶ ;'],
     ],
     answersAt: [[TYPE_ERROR, `'pull' ⟶ ""`]],
     countsIn: [

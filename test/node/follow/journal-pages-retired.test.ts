@@ -17,6 +17,10 @@ test('a page leaves out a retired register that is not erased yet', async () => 
   expect(await store.source({ ...PULL, names: ['a', 'b'] })).toMatchObject({ registers: [{ name: 'b' }] });
 });
 
+test('a page has no count of rules while there are none', async () => {
+  expect(await new TestStore('n1').source(PULL)).not.toHaveProperty('retirements');
+});
+
 test('a page counts a rule that was applied while it was read', async () => {
   const store = new TestStore('n1');
   await store.put(DECIDED, 'a');
@@ -67,6 +71,7 @@ test('a pull of a release that is too old gets no page, with rules or without, a
     await settled();
     return answers.length;
   };
+  expect([await answersTo(PULL), events]).toEqual([1, []]);
   const earlier: Pull = { ...PULL, isTooOld: true };
   expect(await answersTo(earlier)).toBe(0);
   store.retired.apply([{ kind: 'name', name: 'a' }]);

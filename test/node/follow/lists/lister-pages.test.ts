@@ -25,6 +25,13 @@ test('a name that only peers have belongs to the page whose range has it, includ
   expect(page).toMatchObject({ registers: [{ name: 'a' }, { name: 'b' }], after: 'b' });
 });
 
+test('a name that this store and a peer both have is listed once', async () => {
+  const store = new TestStore('n1');
+  await store.put(VOTED, 'a');
+  const page = await list(store, ['a'], { outcome: 'decided', decision: DECISION });
+  expect(page).toMatchObject({ registers: [{ name: 'a' }] });
+});
+
 test('a retired register is not listed, even if a read would still find its decision', async () => {
   const store = new TestStore('n1');
   await store.put(DECIDED, 'b');

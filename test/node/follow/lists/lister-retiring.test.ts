@@ -67,6 +67,20 @@ test('a page is taken again if a read meets a rule that this member lacks', asyn
   expect(names).toEqual(['prices.v100']);
 });
 
+test('a page is taken again if a read meets a rule that this member applies meanwhile', async () => {
+  const store = new TestStore('n1');
+  await store.put(VOTED, 'prices.v99');
+  const { names } = await list(
+    store,
+    (pass) => pass === 2 && store.put(DECIDED, 'prices.v100'),
+    (name, done) => {
+      retireBefore(store, 100);
+      done(refusedAsRetired(name));
+    },
+  );
+  expect(names).toEqual(['prices.v100']);
+});
+
 test('rules that never stop hold no page back, and the fullest take counts', async () => {
   const store = new TestStore('n1');
   const atBarrier = async (pass: number) => {
