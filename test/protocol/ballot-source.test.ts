@@ -33,6 +33,11 @@ test('rounds are counted for each register, until one more register comes than i
   expect(['a', 'a', 'b', 'b', 'a', 'c'].map((name) => source.next(name, NO_BALLOT).round)).toEqual([1, 2, 1, 2, 3, 4]);
 });
 
+test('forgetting the rounds makes room for further registers', () => {
+  const source = new BallotSource('n1', 1, 2);
+  expect(['a', 'b', 'c', 'd'].map((name) => source.next(name, NO_BALLOT).round)).toEqual([1, 1, 2, 2]);
+});
+
 test('the first floor is of round 1', () => {
   expect(new BallotSource('n1', 1).nextFloor(NO_BALLOT)).toEqual(ballotOf(1));
 });

@@ -25,6 +25,12 @@ test('the series of fast accepts rises with the incarnation of the home, and the
   expect(series).toEqual([3, 4, 2 ** 32 + 1, 2 ** 32 + 2]);
 });
 
+test('the gaps of one series are none of the next', () => {
+  const [held, floor] = [holding(1, 3), ballotOf(1, 'n2')];
+  held.add(floor, 2);
+  expect(held.has(seriesOf(floor), 2, 2)).toBe(true);
+});
+
 test('a fast accept is held only if it has writes, and all of them are marked as decided', () => {
   expect([isHeld(2, 2), isHeld(2, 1), isHeld(0, 0)]).toEqual([true, false, false]);
 });
@@ -108,6 +114,13 @@ describe('the learner of fast accepts', () => {
       expect(learner.onSaved(other, [])).toEqual({ decides: [], markDecided: [] });
       expect(learner.onOwnChosen(other, other.number)).toEqual([]);
     }
+  });
+
+  test('forgets a fast accept that is saved and chosen', () => {
+    const learner = new FastAcceptLearner();
+    learner.onFastAccept(fastAccept(1));
+    learner.onSaved(fastAccept(1), [{ type: 'accepted', name: 'r1', ballot: HOME }]);
+    expect([learner.onOwnChosen(fastAccept(1), 1), learner.onOwnChosen(fastAccept(1), 1)]).toEqual([['r1'], []]);
   });
 
   test('remembers as many writes as it may, without counting those that are finished', () => {
