@@ -1,4 +1,4 @@
-import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { truncateSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -13,7 +13,7 @@ import type { SqliteStore } from '../../../../src/store/sqlite-store.ts';
 import { verifyStore } from '../../../../src/store/verify.ts';
 import { retire, whole } from '../../../store/retiring.ts';
 import { accepted, change, edit, killedCopyOf, withStore } from '../../../store/world.ts';
-import { damageText, without } from './damage.ts';
+import { damageText, without, withoutWatermark } from './damage.ts';
 import { LOG, NAMES, onlyStore, openCluster, opIdIn, optionsFor, salvage, saveEach } from './world.ts';
 
 const LOCK = 'stele.lock';
@@ -33,10 +33,8 @@ async function killedStore(): Promise<string> {
 /** Copies the log of a killed store into its file, as SQLite does from time to time. */
 const checkpoint = (dataDir: string) => edit(dataDir, 'PRAGMA wal_checkpoint');
 
-/** Leaves what 0.10.0 leaves without its log: a lock file that names only its process. */
 function withoutLogAndWatermark(dataDir: string): void {
-  const lock = join(dataDir, LOCK);
-  writeFileSync(lock, `${readFileSync(lock, 'utf8').split('\n')[0]}\n`);
+  withoutWatermark(dataDir);
   without([LOG, INDEX_LOG])(dataDir);
 }
 

@@ -41,6 +41,12 @@ export function without(names: readonly string[]): (dataDir: string) => void {
   };
 }
 
+/** Leaves what 0.10.0 leaves: a lock file that names only its process, or nothing if the store was closed. */
+export function withoutWatermark(dataDir: string): void {
+  const lock = join(dataDir, 'stele.lock');
+  if (existsSync(lock)) writeFileSync(lock, readFileSync(lock, 'utf8').replace(/\n.*/s, '\n'));
+}
+
 /** Each kind damages some stores alike, because chance would seldom hit the same register twice. */
 export function damageOf(dice: Dice, { chosen, written, retired }: Truth): (dataDir: string) => void {
   const names = [...chosen.keys()];

@@ -94,7 +94,7 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
     file: 'store/salvage/damaged-store.ts',
     from: ' && missingLog === undefined',
     to: '',
-    found: [5, 18],
+    found: [5, 35],
   },
   {
     name: 'one vote settles a register',

@@ -5,7 +5,7 @@ import type { salvageMembers } from '../../../../src/cli/admin/recovery/salvage.
 import { Dice } from '../../../faults/simulation/dice.ts';
 import { snapshotOf } from '../../../support/snapshot.ts';
 import { type Checked, check, checkFurtherSource, MEMBERS, type Truth } from './checker.ts';
-import { damageOf } from './damage.ts';
+import { damageOf, withoutWatermark } from './damage.ts';
 
 /** The directory with the stores of three stopped members, and what they were told. */
 export interface Stopped {
@@ -28,22 +28,25 @@ export interface Outcome {
 
 /** Damages copies of some of the stores as a seed says, and salvages them: first alone, then with a further source. */
 export async function trial(stopped: Stopped, seed: number, salvage: typeof salvageMembers): Promise<Outcome> {
-  const one = new Trial(stopped, new Dice(seed), await mkdtemp(join(stopped.directory, 'trial-')), salvage);
+  const one = new Trial(stopped, seed, await mkdtemp(join(stopped.directory, 'trial-')), salvage);
   return await one.run();
 }
 
 class Trial {
   readonly #stopped: Stopped;
   readonly #dice: Dice;
+  /** A watermark shows most losses by itself, so every second trial tests the other evidence without it. */
+  readonly #hasWatermarks: boolean;
   readonly #copies: string;
   readonly #salvage: typeof salvageMembers;
   readonly #violations: string[] = [];
   readonly #damaged = new Set<string>();
   #made = 0;
 
-  constructor(stopped: Stopped, dice: Dice, copies: string, salvage: typeof salvageMembers) {
+  constructor(stopped: Stopped, seed: number, copies: string, salvage: typeof salvageMembers) {
     this.#stopped = stopped;
-    this.#dice = dice;
+    this.#dice = new Dice(seed);
+    this.#hasWatermarks = seed % 2 === 0;
     this.#copies = copies;
     this.#salvage = salvage;
   }
@@ -98,6 +101,7 @@ class Trial {
   async #copy(dataDir: string): Promise<string> {
     const copy = join(this.#copies, `old-${++this.#made}`);
     await cp(dataDir, copy, { recursive: true });
+    if (!this.#hasWatermarks) withoutWatermark(copy);
     return copy;
   }
 
