@@ -154,11 +154,14 @@ test.each([
   { scopes: 3, timeoutMs: 100 },
   { scopes: 10, timeoutMs: 500 },
   { scopes: 30, timeoutMs: 5_000 },
-])('rare writes win soon beside $scopes silent scopes whose calls have $timeoutMs ms', ({ scopes, timeoutMs }) =>
+  // No call travels in a batch, so only the first tokens tell the groups apart.
+  { scopes: 1, timeoutMs: 5_000, perSecond: 100, options: { scopeOf: () => undefined } },
+])('rare writes win soon beside $scopes silent scopes whose calls have $timeoutMs ms', (load) =>
   inOutage('all members are frozen', async (connection) => {
+    const { scopes, timeoutMs, perSecond = 25, options = {} } = load;
     serve(connection, 1, 'register.write.other.*');
-    const registers = createRegisters(connection);
-    const stuck = offer({ perSecond: 25, warmupMs: 0, durationMs: 20_000 }, (at) =>
+    const registers = createRegisters(connection, options);
+    const stuck = offer({ perSecond, warmupMs: 0, durationMs: 20_000 }, (at) =>
       registers.write(`stuck-${at % scopes}.${at}`, 1, { timeoutMs }).catch(() => undefined),
     );
     for (let at = 0; at < 4; at += 1) {
@@ -170,22 +173,6 @@ test.each([
     await stuck;
   }),
 );
-
-test('first tokens tell a healthy group from a silent one, also if no call has a scope', () =>
-  inOutage('all members are frozen', async (connection) => {
-    serve(connection, 1, 'register.write.other.*');
-    const registers = createRegisters(connection, { scopeOf: () => undefined });
-    const stuck = offer({ perSecond: 100, warmupMs: 0, durationMs: 20_000 }, (at) =>
-      registers.write(`stuck.${at}`, 1).catch(() => undefined),
-    );
-    for (let at = 0; at < 4; at += 1) {
-      await sleep(3_130);
-      const startedMs = performance.now();
-      await registers.write(`other.${at}`, 1);
-      expect(performance.now() - startedMs).toBeLessThan(400);
-    }
-    await stuck;
-  }));
 
 test('hasty calls to frozen members leave no faster than others', () =>
   inOutage('all members are frozen', async (connection) => {
