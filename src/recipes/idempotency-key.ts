@@ -128,7 +128,7 @@ async function keep(registers: Registers, key: string, result: unknown, persist:
     const reason = whyNeverWritten(error);
     if (reason === undefined) throw error;
     // Bytes are written as they are under every codec.
-    const bytes = new TextEncoder().encode(`${NOTE}${JSON.stringify(reason)}}`);
+    const bytes = new TextEncoder().encode(`${NOT_KEPT}${JSON.stringify(reason)}}`);
     const note = await persist(() => untyped(registers).write(key, bytes));
     return note.outcome === 'won' ? note : ((await registers.find(key)) ?? note);
   }
@@ -139,21 +139,21 @@ function resultIn({ name, value, bytes, winner }: Found): unknown {
   if (bytesClass !== undefined) return bytesAs(bytesClass, bytes);
   // The key is the name of another key's claim.
   if (isRecord(bytes)) throw foreignValue({ name, bytes }, 'the result of a handler');
-  if (!isNote(bytes)) return value;
+  if (!isNotKept(bytes)) return value;
   const { reason } = JSON.parse(new TextDecoder().decode(bytes)) as { reason: string };
   const sentence = `The handler for ${name} ran, and is not run again. ${sentenceOfLoss(reason)}`;
   throw new ValueError(name, bytes, [{ message: reason }], sentence);
 }
 
 /** The beginning of the value of a key whose result could not be kept. */
-const NOTE = '{"stele/recipes":"not kept","reason":';
+const NOT_KEPT = '{"stele/recipes":"not kept","reason":';
 
-function isNote(bytes: Uint8Array): boolean {
-  return new TextDecoder().decode(bytes.subarray(0, NOTE.length)) === NOTE;
+function isNotKept(bytes: Uint8Array): boolean {
+  return new TextDecoder().decode(bytes.subarray(0, NOT_KEPT.length)) === NOT_KEPT;
 }
 
 /** Returns the note that typed registers have rejected as a value. Throws every other error. */
 function noteIn(error: unknown): Found {
-  if (!ValueError.is(error) || !isNote(error.bytes)) throw error;
+  if (!ValueError.is(error) || !isNotKept(error.bytes)) throw error;
   return { name: error.register, value: undefined, bytes: error.bytes };
 }

@@ -1,6 +1,6 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { ValueError } from '../../src/index.ts';
-import { claim, runOnce, SharedLog } from '../../src/recipes/index.ts';
+import { claim, runIdempotent, runOnce, SharedLog } from '../../src/recipes/index.ts';
 import { createMemoryRegisters } from '../../src/testing/index.ts';
 import { mustNotRun } from './outages/outage.ts';
 
@@ -35,4 +35,30 @@ test.each(['note', '"note"'])('a position of a log whose value is %j has no entr
   const error = { code: ValueError.code, register: 'ledger.0', bytes: bytesOf(text) };
   await expect(log.read().next()).rejects.toMatchObject(error);
   expect((await log.read(1).next()).value).toEqual({ position: 1, entry: 'a' });
+});
+
+describe.each(['done', '', 'null', '5', '[]', '{"reslt":1}'])('a key whose step is %j has no result', (text) => {
+  const options = { scope: 'payments', caller: 'ada', key: 'k', payload: 1 };
+  const errorAt = (register: string) => ({ code: ValueError.code, register, bytes: bytesOf(text) });
+
+  test('in the place of the end', async () => {
+    await using registers = createMemoryRegisters(PATIENT);
+    const written = Promise.withResolvers<string>();
+    const running = runIdempotent(registers, options, async ({ id }) => {
+      await registers.write(`payments.${id}.2`, bytesOf(text));
+      written.resolve(`payments.${id}.2`);
+      return 'paid';
+    });
+    const error = errorAt(await written.promise);
+    await expect(running).rejects.toMatchObject(error);
+    await expect(runIdempotent(registers, options, mustNotRun)).rejects.toMatchObject(error);
+  });
+
+  test('in the place of the claim', async () => {
+    await using elsewhere = createMemoryRegisters(PATIENT);
+    const { id } = await runIdempotent(elsewhere, options, () => 'paid');
+    await using registers = createMemoryRegisters(PATIENT);
+    await registers.write(`payments.${id}.1`, bytesOf(text));
+    await expect(runIdempotent(registers, options, mustNotRun)).rejects.toMatchObject(errorAt(`payments.${id}.1`));
+  });
 });

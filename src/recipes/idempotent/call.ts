@@ -64,6 +64,7 @@ class KeyedCall {
   async outcome(): Promise<IdempotentOutcome<unknown>> {
     let step = await this.#claim(1);
     for (;;) {
+      if (step.type === 'foreign') throw step.error;
       if (step.number === 1) this.#isSame = step.type === 'claim' && isSameRequest(step, this.#request);
       if (step.type === 'claim') step = await this.#afterClaim(step);
       else if (step.type === 'released') step = await this.#afterRelease(step);

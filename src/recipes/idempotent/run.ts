@@ -25,6 +25,7 @@ import {
  * @throws RetiredError if the key has expired, or its scope is retired. An earlier call may have run the handler.
  * @throws UnknownOutcomeError if the handler ran, and an outage outlasted another `leaseMs`. This process keeps
  * trying to store the result.
+ * @throws ValueError if another program has written a register of the key.
  * @throws the errors of the handler, and of `Registers.write`. Calling again is safe.
  * @example
  * const { result } = await runIdempotent(registers, { scope: 'payments', caller, key, payload }, ({ id }) => pay(id));

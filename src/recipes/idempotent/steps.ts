@@ -1,6 +1,7 @@
 import { type Decided, type Registers, UnknownOutcomeError, WaitTimeoutError } from '../../index.ts';
 import { type BytesClass, bytesAs, classOfBytes } from '../bytes.ts';
 import { isOutageLasting } from '../doubles.ts';
+import { foreignValue } from '../foreign-value.ts';
 import { repeated } from '../outages.ts';
 import { snapshotOfResult, whyNeverWritten } from '../results.ts';
 import { type Fingerprints, isBytes } from './fingerprint.ts';
@@ -46,7 +47,11 @@ type Note =
   | { readonly type: 'not-kept'; readonly reason: string }
   | { readonly type: 'bytes'; readonly class?: BytesClass };
 
-export type Step = (Exclude<Note, { type: 'bytes' }> | { readonly type: 'result'; readonly result: unknown }) & {
+export type Step = (
+  | Exclude<Note, { type: 'bytes' }>
+  | { readonly type: 'result'; readonly result: unknown }
+  | { readonly type: 'foreign'; readonly error: Error }
+) & {
   readonly number: number;
   /** The id of the write. */
   readonly winner: string;
@@ -189,10 +194,17 @@ export function isRecord(bytes: Uint8Array): boolean {
   return DECODER.decode(bytes.subarray(0, NOTE.length)) === NOTE && bytes.includes(0x0a);
 }
 
-function stepIn({ value, bytes, winner }: Decided, number: number, isOurs: boolean): Step {
+/** Returns whether a value is `{ result }`. JSON leaves out a result that is undefined. */
+function isWrapped(value: unknown): value is { readonly result?: unknown } {
+  if (Object.prototype.toString.call(value) !== '[object Object]') return false;
+  return 'result' in Object(value) || Object.keys(Object(value)).length === 0;
+}
+
+function stepIn({ name, value, bytes, winner }: Decided, number: number, isOurs: boolean): Step {
   const place = { number, winner, isOurs };
   if (!isRecord(bytes)) {
-    return { type: 'result', result: (value as { readonly result?: unknown } | null)?.result, ...place };
+    if (isWrapped(value)) return { type: 'result', result: value.result, ...place };
+    return { type: 'foreign', error: foreignValue({ name, bytes }, 'a step of an idempotency key'), ...place };
   }
   const { line, rest } = splitLine<{ 'stele/recipes': Note }>(bytes);
   const note = line['stele/recipes'];
