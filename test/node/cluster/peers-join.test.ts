@@ -214,6 +214,15 @@ describe('heartbeats go out', () => {
     expect(heartbeats).toHaveLength(2);
   });
 
+  test('to everyone at once when the process that it meets ends its time in a minority', async () => {
+    const { peers, clock, heartbeats, heartbeatOf, meet } = world({ known: { n2: {}, n3: {} } });
+    peers.start();
+    await clock.pass(PEER_SILENT_MS + HEARTBEAT_MS);
+    expect(heartbeats.splice(0).at(-1)?.to).toBe('n3');
+    await meet(heartbeatOf('n2'));
+    expect(heartbeats.map(({ to }) => to)).toEqual([undefined]);
+  });
+
   test('to each by itself where a minority hears each other: the others may go on without them, and not listen', async () => {
     const { peers, clock, heartbeats } = world({ members: 5, known: { n2: {}, n3: {}, n4: {}, n5: {} } });
     peers.start();
