@@ -13,7 +13,7 @@ export const IMAGES = { present: 'localhost/stele:present', released: 'localhost
 
 /**
  * Builds the images of this code and of the last release, each from its Dockerfile, and those of NATS and of a pod's
- * sandbox. Both builds have the packages of this checkout.
+ * sandbox. Both builds have the Node and the packages of this checkout.
  * @returns the archive of them all.
  */
 export async function buildImages(work: string, supplies: Supplies, undo: Undo): Promise<string> {
@@ -31,6 +31,7 @@ export async function buildImages(work: string, supplies: Supplies, undo: Undo):
   await shell(`
     docker build --tag ${IMAGES.present} --build-context build=${quoted(firstStage)} context
     cp released/app/Dockerfile context
+    docker tag node:26-bookworm-slim "$(sed -n 's/^FROM \\(.*-slim\\)$/\\1/p' context/Dockerfile)"
     docker build --tag ${IMAGES.released} --build-context build=released context
     printf '%s\\n' 'FROM node:26-bookworm-slim' 'USER 65535' 'ENTRYPOINT ["sleep", "infinity"]' | docker build --tag localhost/pause:1 -
     printf '%s\\n' 'FROM nats:2.15' 'COPY wget /usr/bin/' | docker build --tag nats:2.15-alpine --file - alpine
