@@ -13,4 +13,7 @@ tar -c -f - -C "$certificates" admin.pem admin.key | patiently in_pod --stdin "$
   trap "rm -r $keys" EXIT
   trap "exit 1" HUP TERM
   tar -x -C "$keys"
-  STELE_TLS_CERT=$keys/admin.pem STELE_TLS_KEY=$keys/admin.key STELE_INBOX_PREFIX=_INBOX.admin stele "$@"' "$@"
+  # Files that are only open vanish with the command, however it ends.
+  exec 8<"$keys/admin.pem" 9<"$keys/admin.key"
+  rm -r "$keys"
+  STELE_TLS_CERT=/proc/$$/fd/8 STELE_TLS_KEY=/proc/$$/fd/9 STELE_INBOX_PREFIX=_INBOX.admin exec stele "$@"' "$@"

@@ -46,6 +46,13 @@ test('each script has a procedure', () => {
   expect(new Set(Object.values(PROCEDURES).map(({ command }) => command.split(' ')[0]))).toEqual(new Set(scripts));
 });
 
+test('as-admin.sh leaves no key behind if it is killed, as by its time limit', async () => {
+  const procedure = { command: 'as-admin.sh import export.jsonl', end: /^the key is readable$/m };
+  const killed = () => 'grep -q . "$STELE_TLS_KEY" && echo the key is readable; kill -9 $PPID $$';
+  const { code } = await Rehearsal.of(procedure, (rehearsal) => rehearsal.run(undefined, killed));
+  expect(code).toBeGreaterThan(0);
+});
+
 describe.concurrent.each(Object.entries(PROCEDURES))('%s', (title, procedure) => {
   let undisturbed: Promise<readonly NumberedCall[]> | undefined;
   const calls = () => {
