@@ -118,6 +118,22 @@ export const SCENES = {
     await election.expectLeader(2_000 + 40 * election.world.wayMs, 1);
   },
 
+  'the leader dies while a ping is on its way to it': async (election) => {
+    const { nats, wayMs } = election.world;
+    const leader = await startLeader(election, DEFAULTS);
+    election.start(DEFAULTS);
+    await sleep(1_000);
+    await new Promise<void>((resolve) => {
+      nats.losses.add((_, to, subject) => {
+        const isPing = to === leader.name && subject.includes('.ping.');
+        if (isPing) resolve();
+        return isPing;
+      });
+    });
+    leader.kill();
+    await election.expectLeader(DEFAULT_LEASE_MS + 1_000 + 40 * wayMs, 1);
+  },
+
   'the work takes three leases to end after a shutdown': async (election) => {
     const leader = await startLeader(election, { ...SHORT, stopMs: 3_000 });
     election.start(SHORT);
