@@ -18,6 +18,8 @@ import { SlowStart } from './slow-start.ts';
 const TICK_MS = 100;
 /** At most one probe in this many ticks leaves early, so that the calls which are held get the others. */
 const EARLY_TICKS = 3;
+/** At most one probe in this many ticks repeats an unanswered request. Such copies pile up at a frozen member. */
+const REPEAT_TICKS = 5;
 /** Silence begins after the time of a reply and this share of an attempt's, so that one overdue request can show it. */
 const SILENCE_SHARE = 0.75;
 /** A failure is forgotten after this time and that of an attempt. It is longer than the pause before any retry. */
@@ -52,6 +54,7 @@ export class CircuitBreaker {
   #slowUntilMs = NEVER;
   #probedMs = NEVER;
   #probedEarlyMs = NEVER;
+  #repeatedMs = NEVER;
   #timer: { readonly atMs: number; readonly handle: ReturnType<typeof setTimeout> } | undefined;
 
   constructor(options: CircuitBreakerOptions) {
@@ -142,8 +145,11 @@ export class CircuitBreaker {
   /** The newest call has the most time to hear its answer. */
   #probeIfDue(nowMs: number): void {
     if (nowMs < this.#probedMs + this.#tickMs) return;
-    const call = this.#held.takeInTurn('newest');
-    if (call !== undefined) this.#probe(call, nowMs);
+    const mayRepeat = nowMs >= this.#repeatedMs + REPEAT_TICKS * this.#tickMs;
+    const call = mayRepeat ? this.#held.takeInTurn('newest') : this.#held.takeFirstAttempt('newest');
+    if (call === undefined) return;
+    if (call.doubts > 0) this.#repeatedMs = nowMs;
+    this.#probe(call, nowMs);
   }
 
   #probe(call: Call, nowMs: number): void {

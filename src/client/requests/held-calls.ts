@@ -55,13 +55,18 @@ export class HeldCalls {
   takeInTurn(end: 'oldest' | 'newest'): Call | undefined {
     this.#isTurnOfRetries = !this.#isTurnOfRetries;
     if (this.#isTurnOfRetries && this.#retries.calls.length > 0) return this.#takeFrom(this.#retries, end);
+    return this.takeFirstAttempt(end) ?? this.#takeFrom(this.#retries, end);
+  }
+
+  /** Like `takeInTurn`, but leaves the retries waiting. */
+  takeFirstAttempt(end: 'oldest' | 'newest'): Call | undefined {
     for (let lane = this.#turns.pop(); lane !== undefined; lane = this.#turns.pop()) {
       const call = this.#takeFrom(lane, end);
       if (lane.calls.length > 0) this.#turns.unshift(lane);
       else this.#lanes.delete(lane.token);
       if (call !== undefined) return call;
     }
-    return this.#takeFrom(this.#retries, end);
+    return undefined;
   }
 
   /** Removes the oldest first attempt of a token, out of turn. */

@@ -25,6 +25,7 @@ const PLAIN = {
 } as const;
 const LARGE_READS = { ...PLAIN, workload: 'readMany', calls: 3_000, valueBytes: 50_000 } as const;
 const SLOW_LINK = { ...PLAIN, timeoutMs: 60_000, fault: 'a round trip takes 1.5 s' } as const;
+const LONG_OUTAGE = { ...PLAIN, hasScope: true, timeoutMs: 60_000, faultMs: 45_000, faultAfter: 20 } as const;
 const AFTERWARDS = { figure: 'failures after the fault', max: 0 };
 
 /** CI runs the first `KNOWN_IN_CI` of them. */
@@ -100,6 +101,16 @@ const KNOWN: Readonly<Record<string, Known>> = {
     },
     figure: 'ms of the first round',
     max: 2_000,
+  },
+  'NATS is down for long during patient reads': {
+    program: { ...LONG_OUTAGE, workload: 'readMany', calls: 3_000, valueBytes: 20, fault: 'NATS is down' },
+    figure: 'open requests',
+    max: 60,
+  },
+  'the members freeze for long during large patient writes': {
+    program: { ...LONG_OUTAGE, workload: 'writeMany', calls: 100, valueBytes: 50_000, fault: 'the members are frozen' },
+    figure: 'bytes in flight',
+    max: 6_000_000,
   },
   'a link becomes thin during large reads': {
     program: { ...LARGE_READS, timeoutMs: 600, fault: 'the link carries 20 Mbit/s', faultAfter: 600 },

@@ -186,6 +186,16 @@ test('hasty calls to frozen members leave no faster than others', () =>
     expect(connection.stats().outMsgs - before).toBeLessThan(60);
   }));
 
+test('patient calls in doubt send frozen members two copies a second between them', () =>
+  inOutage('all members are frozen', async (connection) => {
+    const registers = createRegisters(connection, { timeoutMs: 60_000 });
+    for (let at = 0; at < 50; at += 1) registers.write(`a-${at}`, 1).catch(() => undefined);
+    await sleep(3_000);
+    const before = connection.stats().outMsgs;
+    await sleep(5_000);
+    expect(connection.stats().outMsgs - before).toBeOneOf([9, 10]);
+  }));
+
 test('patient calls to a stalled group keep a bounded number of requests open, while another group answers', () =>
   inOutage('all members are frozen', async (connection) => {
     serve(connection, 1, 'register.write.well');
