@@ -1,5 +1,5 @@
 import type { Election } from './election.ts';
-import { never, race, sleep } from './tasks.ts';
+import { race, sleep } from './tasks.ts';
 
 /*
  * Decides when to run for election. A wrong decision costs a change of leader, and never lets two of them work.
@@ -16,7 +16,7 @@ import { never, race, sleep } from './tasks.ts';
 const PAUSE_MS_MAX = 200;
 const TIMEOUT_MS_MAX = 1_000;
 const NOBODIES_FOR_DEATH = 3;
-/** A leader can be silent for a moment before it dies. After more silence, "nobody" may mean that it is reconnecting. */
+/** One ping can be under way when the leader dies. After more silence, "nobody" may mean that it is reconnecting. */
 const SILENCES_FOR_DEATH_MAX = 1;
 const SILENT_SHARE_OF_LEASE = 2 / 3;
 const LOOKS_FOR_QUESTIONS_A_LEASE = 4;
@@ -48,14 +48,8 @@ export class Follower {
     const pauseMs = Math.min(PAUSE_MS_MAX, leaseMs / 20);
     const timeoutMs = Math.min(TIMEOUT_MS_MAX, Math.ceil(leaseMs / 5));
     let missed = { nobody: 0, silent: 0 };
-    const ping = (running: AbortSignal) => this.#election.ping(epoch, timeoutMs, running);
-    // A ping that is under way when the leader dies gets no answer. A second one need not wait for its timeout.
-    const overtake = async (running: AbortSignal): Promise<'nobody'> => {
-      await sleep(pauseMs, running);
-      return missed.silent === 0 && (await ping(running)) === 'nobody' ? 'nobody' : await never(running);
-    };
     for (;;) {
-      const outcome = await race(signal, ping, overtake);
+      const outcome = await this.#election.ping(epoch, timeoutMs, signal);
       if (outcome === 'answered') {
         missed = { nobody: 0, silent: 0 };
         this.#trustsPings = true;

@@ -118,11 +118,12 @@ export const SCENES = {
     await election.expectLeader(2_000 + 40 * election.world.wayMs, 1);
   },
 
-  'the leader dies while a ping is on its way to it': async (election) => {
-    const { nats, wayMs } = election.world;
+  'the leader loses its connection with a ping, and is back after a second': async (election) => {
+    const { nats } = election.world;
     const leader = await startLeader(election, DEFAULTS);
     election.start(DEFAULTS);
     await sleep(1_000);
+    const socket = nats.sockets.find(({ process }) => process === leader.process) as (typeof nats.sockets)[number];
     await new Promise<void>((resolve) => {
       nats.losses.add((_, to, subject) => {
         const isPing = to === leader.name && subject.includes('.ping.');
@@ -130,8 +131,10 @@ export const SCENES = {
         return isPing;
       });
     });
-    leader.kill();
-    await election.expectLeader(DEFAULT_LEASE_MS + 1_000 + 40 * wayMs, 1);
+    nats.losses.clear();
+    socket.stall(1_000);
+    nats.drop(socket);
+    await election.expectCalm(3_000);
   },
 
   'the work takes three leases to end after a shutdown': async (election) => {

@@ -176,12 +176,6 @@ export const SEEDED_BUGS: readonly SeededBug[] = [
     edit: ['follower.ts', 'nobody >= NOBODIES_FOR_DEATH && silent <= SILENCES_FOR_DEATH_MAX', 'nobody > 0'],
   },
   {
-    name: 'a follower that waits for the timeout of a lost ping',
-    scene: 'the leader dies while a ping is on its way to it',
-    property: SOMEBODY_LEADS,
-    edit: ['follower.ts', 'race(signal, ping, overtake)', 'ping(signal)'],
-  },
-  {
     name: 'a default lease of five seconds',
     scene: TOLERATED,
     property: LEADER_STAYS,
