@@ -18,8 +18,12 @@ import { SlowStart } from './slow-start.ts';
 const TICK_MS = 100;
 /** At most one probe in this many ticks leaves early, so that the calls which are held get the others. */
 const EARLY_TICKS = 3;
-/** At most one probe in this many ticks repeats an unanswered request. Such copies pile up at a frozen member. */
-const REPEAT_TICKS = 5;
+/**
+ * A call that has outlasted the default timeout without an answer is stale. At most one probe in this many ticks repeats
+ * such a call, because the copies pile up at a frozen member.
+ */
+const STALE_TICKS = 5;
+const STALE_MS = 5_000;
 /** Silence begins after the time of a reply and this share of an attempt's, so that one overdue request can show it. */
 const SILENCE_SHARE = 0.75;
 /** A failure is forgotten after this time and that of an attempt. It is longer than the pause before any retry. */
@@ -54,7 +58,7 @@ export class CircuitBreaker {
   #slowUntilMs = NEVER;
   #probedMs = NEVER;
   #probedEarlyMs = NEVER;
-  #repeatedMs = NEVER;
+  #probedStaleMs = NEVER;
   #timer: { readonly atMs: number; readonly handle: ReturnType<typeof setTimeout> } | undefined;
 
   constructor(options: CircuitBreakerOptions) {
@@ -128,7 +132,7 @@ export class CircuitBreaker {
   #release(nowMs: number, served?: string): void {
     const start = this.#slowStart;
     while (start.credit >= 1) {
-      const call = (served === undefined ? undefined : this.#held.takeOf(served)) ?? this.#held.takeInTurn('oldest');
+      const call = (served === undefined ? undefined : this.#held.takeOf(served)) ?? this.#held.takeOldestInTurn();
       if (call === undefined) return;
       if (call.isAbandoned || start.isTooLate(call, nowMs)) call.settle(this.#resultOfUnsent(call, nowMs));
       else if (this.#options.release(call)) start.credit -= 1;
@@ -145,10 +149,11 @@ export class CircuitBreaker {
   /** The newest call has the most time to hear its answer. */
   #probeIfDue(nowMs: number): void {
     if (nowMs < this.#probedMs + this.#tickMs) return;
-    const mayRepeat = nowMs >= this.#repeatedMs + REPEAT_TICKS * this.#tickMs;
-    const call = mayRepeat ? this.#held.takeInTurn('newest') : this.#held.takeFirstAttempt('newest');
+    const isStale = ({ doubts, begunMs }: Call) => doubts > 0 && nowMs - begunMs > STALE_MS;
+    const mayBeStale = nowMs >= this.#probedStaleMs + STALE_TICKS * this.#tickMs;
+    const call = this.#held.takeNewestInTurn((held) => mayBeStale || !isStale(held));
     if (call === undefined) return;
-    if (call.doubts > 0) this.#repeatedMs = nowMs;
+    if (isStale(call)) this.#probedStaleMs = nowMs;
     this.#probe(call, nowMs);
   }
 

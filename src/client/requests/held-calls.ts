@@ -9,6 +9,11 @@ interface Lane {
   calls: Call[];
 }
 
+/** Removes a call from those of a lane. */
+type Take = (calls: Call[]) => Call | undefined;
+
+const takeOldest: Take = (calls) => calls.shift();
+
 /**
  * A fair queue of calls. Retries get every second turn. First attempts have a lane for each first token: the lanes take
  * turns, and a new one goes first, unless its token has failed. So the calls for a few tokens of a stalled group cannot
@@ -51,28 +56,23 @@ export class HeldCalls {
     this.#size += 1;
   }
 
-  /** Removes the oldest or the newest call of the lane whose turn it is. */
-  takeInTurn(end: 'oldest' | 'newest'): Call | undefined {
-    this.#isTurnOfRetries = !this.#isTurnOfRetries;
-    if (this.#isTurnOfRetries && this.#retries.calls.length > 0) return this.#takeFrom(this.#retries, end);
-    return this.takeFirstAttempt(end) ?? this.#takeFrom(this.#retries, end);
+  /** Removes the oldest call of the lane whose turn it is. */
+  takeOldestInTurn(): Call | undefined {
+    return this.#takeInTurn(takeOldest);
   }
 
-  /** Like `takeInTurn`, but leaves the retries waiting. */
-  takeFirstAttempt(end: 'oldest' | 'newest'): Call | undefined {
-    for (let lane = this.#turns.pop(); lane !== undefined; lane = this.#turns.pop()) {
-      const call = this.#takeFrom(lane, end);
-      if (lane.calls.length > 0) this.#turns.unshift(lane);
-      else this.#lanes.delete(lane.token);
-      if (call !== undefined) return call;
-    }
-    return undefined;
+  /** Removes the newest call of the lane whose turn it is. It passes over the retries that fail a condition. */
+  takeNewestInTurn(mayRetry: (call: Call) => boolean): Call | undefined {
+    return this.#takeInTurn((calls) => {
+      const at = calls.findLastIndex((call) => !call.isRetry || mayRetry(call));
+      return at === -1 ? undefined : calls.splice(at, 1)[0];
+    });
   }
 
   /** Removes the oldest first attempt of a token, out of turn. */
   takeOf(token: string): Call | undefined {
     const lane = this.#lanes.get(token);
-    return lane && this.#takeFrom(lane, 'oldest');
+    return lane && this.#takeFrom(lane, takeOldest);
   }
 
   /** Removes the calls that meet a condition, and returns them. */
@@ -96,8 +96,22 @@ export class HeldCalls {
     return lane;
   }
 
-  #takeFrom({ calls }: Lane, end: 'oldest' | 'newest'): Call | undefined {
-    if (calls.length > 0) this.#size -= 1;
-    return end === 'oldest' ? calls.shift() : calls.pop();
+  #takeInTurn(take: Take): Call | undefined {
+    this.#isTurnOfRetries = !this.#isTurnOfRetries;
+    const retry = this.#isTurnOfRetries ? this.#takeFrom(this.#retries, take) : undefined;
+    if (retry !== undefined) return retry;
+    for (let lane = this.#turns.pop(); lane !== undefined; lane = this.#turns.pop()) {
+      const call = this.#takeFrom(lane, take);
+      if (lane.calls.length > 0) this.#turns.unshift(lane);
+      else this.#lanes.delete(lane.token);
+      if (call !== undefined) return call;
+    }
+    return this.#takeFrom(this.#retries, take);
+  }
+
+  #takeFrom({ calls }: Lane, take: Take): Call | undefined {
+    const call = take(calls);
+    if (call !== undefined) this.#size -= 1;
+    return call;
   }
 }

@@ -105,12 +105,12 @@ const KNOWN: Readonly<Record<string, Known>> = {
   'NATS is down for long during patient reads': {
     program: { ...LONG_OUTAGE, workload: 'readMany', calls: 3_000, valueBytes: 20, fault: 'NATS is down' },
     figure: 'open requests',
-    max: 60,
+    max: 90,
   },
   'the members freeze for long during large patient writes': {
     program: { ...LONG_OUTAGE, workload: 'writeMany', calls: 100, valueBytes: 50_000, fault: 'the members are frozen' },
     figure: 'bytes in flight',
-    max: 6_000_000,
+    max: 6_500_000,
   },
   'a link becomes thin during large reads': {
     program: { ...LARGE_READS, timeoutMs: 600, fault: 'the link carries 20 Mbit/s', faultAfter: 600 },

@@ -190,11 +190,28 @@ test('patient calls in doubt send frozen members two copies a second between the
   inOutage('all members are frozen', async (connection) => {
     const registers = createRegisters(connection, { timeoutMs: 60_000 });
     for (let at = 0; at < 50; at += 1) registers.write(`a-${at}`, 1).catch(() => undefined);
-    await sleep(3_000);
+    await sleep(6_000);
     const before = connection.stats().outMsgs;
     await sleep(5_000);
     expect(connection.stats().outMsgs - before).toBeOneOf([9, 10]);
   }));
+
+test.each([5_000, 30_000])('a lost write is repeated beside a stalled group, with a timeout of %i ms', (timeoutMs) =>
+  inOutage('all members are frozen', async (connection) => {
+    const registers = createRegisters(connection, { timeoutMs });
+    const stalled = offer({ perSecond: 20, warmupMs: 0, durationMs: 40_000 }, (at) =>
+      registers.write(`stuck.${at}`, 1).catch(() => undefined),
+    );
+    for (let at = 0; at < 5; at += 1) {
+      await sleep(6_000);
+      const write = registers.write(`well.${at}`, 1, { timeoutMs: 5_000 });
+      await sleep(500);
+      serve(connection, 1, `register.write.well.${at}`);
+      expect((await write).outcome).toBe('won');
+    }
+    await stalled;
+  }),
+);
 
 test('patient calls to a stalled group keep a bounded number of requests open, while another group answers', () =>
   inOutage('all members are frozen', async (connection) => {
