@@ -196,7 +196,7 @@ test('patient calls in doubt send frozen members two copies a second between the
     expect(connection.stats().outMsgs - before).toBeOneOf([9, 10]);
   }));
 
-test.each([5_000, 30_000])('a lost write is repeated beside a stalled group, with a timeout of %i ms', (timeoutMs) =>
+test.each([5_000, 30_000])('a lost write is repeated beside stalled calls that wait for %i ms', (timeoutMs) =>
   inOutage('all members are frozen', async (connection) => {
     const registers = createRegisters(connection, { timeoutMs });
     const stalled = offer({ perSecond: 20, warmupMs: 0, durationMs: 40_000 }, (at) =>
