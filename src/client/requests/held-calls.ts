@@ -13,17 +13,19 @@ interface Lane {
 type Take = (calls: Call[]) => Call | undefined;
 
 const takeOldest: Take = (calls) => calls.shift();
+const takeNewest: Take = (calls) => calls.pop();
 
 /**
  * A fair queue of calls. Retries get every second turn. First attempts have a lane for each first token: the lanes take
- * turns, and a new one goes first, unless its token has failed. So the calls for a few tokens of a stalled group cannot
- * keep those for a healthy one waiting.
+ * turns, and a new one goes first, unless its token has failed. As probes, retries take turns by token too. So the calls
+ * for a few tokens of a stalled group cannot keep those for a healthy one waiting.
  */
 export class HeldCalls {
   readonly #lanes = new Map<string | undefined, Lane>();
   readonly #retries: Lane = { token: undefined, calls: [] };
-  /** The tokens that have had no answer since a request of theirs failed. */
-  readonly #failed = new Set<string | undefined>();
+  /** The tokens that have had no answer since a request of theirs failed, each with the number of its last repeat. */
+  readonly #failed = new Map<string | undefined, number>();
+  #repeats = 0;
   #isTurnOfRetries = false;
   /** The last one has the next turn. Some may be empty. */
   #turns: Lane[] = [];
@@ -44,7 +46,7 @@ export class HeldCalls {
 
   noteFailure(token: string | undefined): void {
     if (this.#failed.size >= FAILED_MAX) this.#failed.clear();
-    this.#failed.add(token);
+    if (!this.hasFailed(token)) this.#failed.set(token, 0);
   }
 
   noteAnswer(token: string | undefined): void {
@@ -58,14 +60,19 @@ export class HeldCalls {
 
   /** Removes the oldest call of the lane whose turn it is. */
   takeOldestInTurn(): Call | undefined {
-    return this.#takeInTurn(takeOldest);
+    return this.#takeInTurn(takeOldest, takeOldest);
   }
 
-  /** Removes the newest call of the lane whose turn it is. It passes over the retries that fail a condition. */
+  /** Removes the newest call of the token whose turn it is. It passes over the retries that fail a condition. */
   takeNewestInTurn(mayRetry: (call: Call) => boolean): Call | undefined {
-    return this.#takeInTurn((calls) => {
-      const at = calls.findLastIndex((call) => !call.isRetry || mayRetry(call));
-      return at === -1 ? undefined : calls.splice(at, 1)[0];
+    return this.#takeInTurn(takeNewest, (retries) => {
+      const lastRepeatOf = ({ token }: Call) => this.#failed.get(token) ?? 0;
+      let next: Call | undefined;
+      for (const call of retries.filter(mayRetry)) if (!next || lastRepeatOf(call) <= lastRepeatOf(next)) next = call;
+      if (next === undefined) return undefined;
+      this.#repeats += 1;
+      if (this.hasFailed(next.token)) this.#failed.set(next.token, this.#repeats);
+      return retries.splice(retries.indexOf(next), 1)[0];
     });
   }
 
@@ -96,9 +103,9 @@ export class HeldCalls {
     return lane;
   }
 
-  #takeInTurn(take: Take): Call | undefined {
+  #takeInTurn(take: Take, takeRetry: Take): Call | undefined {
     this.#isTurnOfRetries = !this.#isTurnOfRetries;
-    const retry = this.#isTurnOfRetries ? this.#takeFrom(this.#retries, take) : undefined;
+    const retry = this.#isTurnOfRetries ? this.#takeFrom(this.#retries, takeRetry) : undefined;
     if (retry !== undefined) return retry;
     for (let lane = this.#turns.pop(); lane !== undefined; lane = this.#turns.pop()) {
       const call = this.#takeFrom(lane, take);
@@ -106,7 +113,7 @@ export class HeldCalls {
       else this.#lanes.delete(lane.token);
       if (call !== undefined) return call;
     }
-    return this.#takeFrom(this.#retries, take);
+    return this.#takeFrom(this.#retries, takeRetry);
   }
 
   #takeFrom({ calls }: Lane, take: Take): Call | undefined {

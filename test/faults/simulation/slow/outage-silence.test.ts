@@ -213,6 +213,28 @@ test.each([5_000, 30_000])('a lost write is repeated beside stalled calls that w
   }),
 );
 
+test.each([
+  { beside: 'a burst', perSecond: 50, durationMs: 1_000, outageMs: 3_000 },
+  { beside: 'a burst', perSecond: 50, durationMs: 1_000, outageMs: 8_000 },
+  { beside: 'a stream', perSecond: 20, durationMs: 30_000, outageMs: 3_000 },
+  { beside: 'a stream', perSecond: 20, durationMs: 30_000, outageMs: 8_000 },
+])('a write in doubt wins once its group is back after $outageMs ms, beside $beside for a stalled one', (load) =>
+  inOutage('all members are frozen', async (connection) => {
+    const { perSecond, durationMs, outageMs } = load;
+    const registers = createRegisters(connection, { timeoutMs: 30_000 });
+    const write = registers.write('well.1', 1);
+    const stalled = offer({ perSecond, warmupMs: 0, durationMs }, (at) =>
+      registers.write(`stuck.${at}`, 1).catch(() => undefined),
+    );
+    await sleep(outageMs);
+    serve(connection, 1, 'register.write.well.1');
+    const backMs = performance.now();
+    expect((await write).outcome).toBe('won');
+    expect(performance.now() - backMs).toBeLessThan(2_000);
+    await stalled;
+  }),
+);
+
 test('patient calls to a stalled group keep a bounded number of requests open, while another group answers', () =>
   inOutage('all members are frozen', async (connection) => {
     serve(connection, 1, 'register.write.well');
