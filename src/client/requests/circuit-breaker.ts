@@ -146,12 +146,11 @@ export class CircuitBreaker {
     return isDue && tryMs < this.#options.tryTimeoutMs && !this.#held.hasFailed(token);
   }
 
-  /** The newest call has the most time to hear its answer. */
   #probeIfDue(nowMs: number): void {
     if (nowMs < this.#probedMs + this.#tickMs) return;
     const isStale = ({ doubts, begunMs }: Call) => doubts > 0 && nowMs - begunMs > STALE_MS;
     const mayBeStale = nowMs >= this.#probedStaleMs + STALE_TICKS * this.#tickMs;
-    const call = this.#held.takeNewestInTurn((held) => mayBeStale || !isStale(held));
+    const call = this.#held.takeProbe((held) => mayBeStale || !isStale(held));
     if (call === undefined) return;
     if (isStale(call)) this.#probedStaleMs = nowMs;
     this.#probe(call, nowMs);

@@ -13,12 +13,13 @@ interface Lane {
 type Take = (calls: Call[]) => Call | undefined;
 
 const takeOldest: Take = (calls) => calls.shift();
+/** The newest call has the most time to hear its answer. */
 const takeNewest: Take = (calls) => calls.pop();
 
 /**
  * A fair queue of calls. Retries get every second turn. First attempts have a lane for each first token: the lanes take
- * turns, and a new one goes first, unless its token has failed. As probes, retries take turns by token too. So the calls
- * for a few tokens of a stalled group cannot keep those for a healthy one waiting.
+ * turns, and a new one goes first, unless its token has failed. So the calls for a few tokens of a stalled group cannot
+ * keep those for a healthy one waiting.
  */
 export class HeldCalls {
   readonly #lanes = new Map<string | undefined, Lane>();
@@ -64,15 +65,13 @@ export class HeldCalls {
   }
 
   /** Removes the newest call of the token whose turn it is. It passes over the retries that fail a condition. */
-  takeNewestInTurn(mayRetry: (call: Call) => boolean): Call | undefined {
+  takeProbe(mayRetry: (call: Call) => boolean): Call | undefined {
     return this.#takeInTurn(takeNewest, (retries) => {
-      const lastRepeatOf = ({ token }: Call) => this.#failed.get(token) ?? 0;
-      let next: Call | undefined;
-      for (const call of retries.filter(mayRetry)) if (!next || lastRepeatOf(call) <= lastRepeatOf(next)) next = call;
-      if (next === undefined) return undefined;
-      this.#repeats += 1;
-      if (this.hasFailed(next.token)) this.#failed.set(next.token, this.#repeats);
-      return retries.splice(retries.indexOf(next), 1)[0];
+      const tokens = retries.filter(mayRetry).map(({ token }) => token);
+      if (tokens.length === 0) return undefined;
+      const token = this.#chooseRepeat(tokens);
+      const at = retries.findLastIndex((call) => call.token === token && mayRetry(call));
+      return retries.splice(at, 1)[0];
     });
   }
 
@@ -91,6 +90,20 @@ export class HeldCalls {
     this.#turns = this.#turns.filter(({ calls }) => calls.length > 0);
     this.#size -= taken.length;
     return taken;
+  }
+
+  /**
+   * Chooses alternately the token whose last repeat is longest ago, and that of a random call. So neither one token with
+   * many calls nor many tokens with one call each get all the probes.
+   * @param tokens the token of each retry, the newest last.
+   */
+  #chooseRepeat(tokens: readonly (string | undefined)[]): string | undefined {
+    this.#repeats += 1;
+    const lastRepeats = tokens.map((token) => this.#failed.get(token) ?? 0);
+    const longestAgo = lastRepeats.lastIndexOf(lastRepeats.reduce((a, b) => Math.min(a, b)));
+    const token = tokens[this.#repeats % 2 === 1 ? longestAgo : Math.floor(Math.random() * tokens.length)];
+    if (this.hasFailed(token)) this.#failed.set(token, this.#repeats);
+    return token;
   }
 
   #laneOf(token: string | undefined): Lane {

@@ -235,6 +235,25 @@ test.each([
   }),
 );
 
+test.each([3_000, 6_000, 9_000])(
+  'writes in doubt win once their group is back after %i ms, beside many stalled scopes',
+  (outageMs) =>
+    inOutage('all members are frozen', async (connection) => {
+      const registers = createRegisters(connection, { timeoutMs: 60_000, scopeOf: () => undefined });
+      const writes: Promise<unknown>[] = [];
+      for (let at = 0; at < 40; at += 1) {
+        writes.push(registers.write(`well.${at}`, 1));
+        registers.write(`stuck-${at}.a`, 1).catch(() => undefined);
+        await sleep(20);
+      }
+      await sleep(outageMs);
+      serve(connection, 1, 'register.write.well.*');
+      const backMs = performance.now();
+      await Promise.all(writes);
+      expect(performance.now() - backMs).toBeLessThan(5_000);
+    }),
+);
+
 test('patient calls to a stalled group keep a bounded number of requests open, while another group answers', () =>
   inOutage('all members are frozen', async (connection) => {
     serve(connection, 1, 'register.write.well');
