@@ -41,10 +41,13 @@ test.runIf(process.platform === 'linux' && reportsOverwrites())(
     // JetStream may show the message again. The overwrite is then repeated: it fails under the limit, and works without.
     const untilSettled = async (settled: RegExp) => {
       await cluster.ready();
-      await expect.poll(retired, PATIENT).toMatch(settled);
-      const report = await retired();
+      // A later report may name no cause for a moment, if the member that failed has handed the work back to the home.
+      let report = '';
+      await expect.poll(async () => (report = await retired()), PATIENT).toMatch(settled);
+      const later = await retired();
       const hasValue = filesWith(directory, ADDRESS).some((file) => file.includes('.blk'));
       if (hasValue) expect(report).toMatch(/(has not confirmed an overwrite that n1 |could not delete).*erased: no/s);
+      if (hasValue) expect(later).toContain('erased: no');
       return hasValue;
     };
     await cluster.kill('n1');
