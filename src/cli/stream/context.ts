@@ -8,7 +8,7 @@ import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
 import type { ServiceFlags } from '../options.ts';
 import type { LossFlags } from '../possible-loss.ts';
 
-const WITHOUT_MAJORITY =
+export const WITHOUT_MAJORITY =
   'JetStream needs a majority of its NATS servers, so start those that are down. If they are lost, do not start empty ones, which can erase the stream: see docs/RUNBOOK.md#most-members-are-lost.';
 
 export interface StreamFlags extends ServiceFlags, LossFlags {

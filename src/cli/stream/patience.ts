@@ -1,7 +1,7 @@
 import { UnavailableError } from '../../common/contract/errors.ts';
 import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
 import { sleep } from '../../common/timing/timers.ts';
-import { apiErrorOf } from './context.ts';
+import { apiErrorOf, WITHOUT_MAJORITY } from './context.ts';
 
 /** Enough for JetStream to elect another leader, and for a slow link to deliver the answers that were given up. */
 const PATIENCE_MS = 60_000;
@@ -19,10 +19,7 @@ export async function untilAnswered<Answer>(ask: () => Promise<Answer>): Promise
     } catch (error) {
       if (!isPassing(error)) throw error;
       if (performance.now() >= endMs) {
-        throw new UnavailableError(
-          `JetStream did not answer for ${PATIENCE_MS / 1_000} s. Check that most of the stream's NATS servers are up, and try again.`,
-          error,
-        );
+        throw new UnavailableError(`JetStream did not answer for ${PATIENCE_MS / 1_000} s. ${WITHOUT_MAJORITY}`, error);
       }
     }
   }

@@ -187,7 +187,10 @@ test.runIf(RUNS_ALL)('stream backup says what helps if most NATS servers are los
     const { stdout, stderr } = await site.stele('stream', 'backup', site.path(crypto.randomUUID()));
     return stdout + stderr;
   };
-  await expect.poll(backUp, POLLING).toMatch(/majority of its NATS servers.*do not start empty ones/);
+  // The server that is left may lead for some seconds. The first failure must warn, and can take the command's minute.
+  let output = '';
+  await expect.poll(async () => (output = await backUp()), { ...POLLING, timeout: 150_000 }).not.toContain('saved 10');
+  expect(output).toMatch(/majority of its NATS servers.*do not start empty ones/);
   await site.killNats([left]);
   for (const port of lost) await cp(site.path(`data/${left}`), site.path(`data/${port}`), { recursive: true });
   await site.startNats();
