@@ -371,7 +371,8 @@ export class SimulatedStore implements Store {
     const fails = this.#dice.chance(faults.failedCommitShare);
     const isKept = !fails || this.#dice.chance(0.5);
     const what = fails ? `failed commit, ${isKept ? 'kept' : 'gone'}` : 'commit';
-    this.#lastCommitMs = Math.max(this.#lastCommitMs, timeline.nowMs + this.#commitMs()) + this.#disk.commitDelayMs;
+    const delayMs = this.#disk.commitDelayMs * (this.#disk.checkpoints?.syncsOf(changes) ?? 1);
+    this.#lastCommitMs = Math.max(this.#lastCommitMs, timeline.nowMs + this.#commitMs()) + delayMs;
     return new Promise((resolve, reject) => {
       if (tampering.resolvesEarly) resolve();
       timeline.plan(this.#lastCommitMs - timeline.nowMs, () => {

@@ -3,6 +3,7 @@ import type { Settings } from '../../../../src/common/settings.ts';
 import { assemble, type Machine } from '../../../../src/node/assemble.ts';
 import type { SteleNode } from '../../../../src/node/index.ts';
 import { NO_EPOCH, peersIn } from '../../../../src/protocol/epochs.ts';
+import type { Checkpoints } from '../checkpoints.ts';
 import { type Disk, emptyDisk, loseIndex } from '../disk.ts';
 import { HangingDisk } from './hanging-disk.ts';
 import type { ServiceWorld } from './service-world.ts';
@@ -88,7 +89,8 @@ export class MemberHost {
   }
 
   /** Adds a time to each commit. */
-  slowDown(commitDelayMs: number): void {
+  slowDown(commitDelayMs: number, checkpoints?: Checkpoints): void {
+    this.#disk.checkpoints = checkpoints;
     this.#disk.commitDelayMs = commitDelayMs;
   }
 
