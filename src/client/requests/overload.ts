@@ -5,8 +5,8 @@ import type { RoundTrip } from './round-trip.ts';
  * Load shedding in the client, by the time that recent replies took. A queue that sends each write just before its
  * deadline gets all of them decided, and none of them answered.
  *
- * - A write that has waited, here or at a member, and that nothing has started, is refused if it has less time left than
- *   the last win took.
+ * - A write that has waited in the queue, and that nothing has started, is refused if it has less time left than the
+ *   last win took.
  * - Once a write has run out of time, not all can win, so those that were begun by then need a wide margin. A burst that
  *   fits never gets here, whatever happened before it began.
  * - While writes are refused, a slow reply is awaited for longer. A retry would only add to the load, and keep its write
@@ -60,12 +60,12 @@ export class Overload {
   }
 
   /** Returns whether a call is refused instead of being sent. */
-  sheds({ begunMs, deadlineMs, unstartedTimeoutMs: timeoutMs }: Call, nowMs: number): boolean {
+  sheds({ queuedMs, deadlineMs, unstartedTimeoutMs: timeoutMs }: Call, nowMs: number): boolean {
     if (timeoutMs === undefined) return false;
     const isWide = deadlineMs - timeoutMs < this.#expired.atMs && timeoutMs <= this.#expiredTimeoutMs(nowMs);
     const marginMs = isWide
       ? Math.min(WIDE_FACTOR * this.#roundTrip.timeoutMs, WIDE_SHARE_MAX * timeoutMs)
-      : Math.min(this.#lastWinMs, USUAL_MAX_MS, nowMs - begunMs);
+      : Math.min(this.#lastWinMs, USUAL_MAX_MS, nowMs - queuedMs);
     if (marginMs === 0 || deadlineMs - nowMs >= marginMs) return false;
     this.#refusedMs = nowMs;
     return true;

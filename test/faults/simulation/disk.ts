@@ -2,7 +2,6 @@ import type { Followed } from '../../../src/common/ports.ts';
 import type { MemberId } from '../../../src/protocol/ballot.ts';
 import type { PeerRecord } from '../../../src/protocol/membership.ts';
 import type { RegisterState } from '../../../src/protocol/register.ts';
-import type { Checkpoints } from './checkpoints.ts';
 
 /** What is on a member's disk: all that a crash leaves. */
 export interface Disk {
@@ -16,8 +15,6 @@ export interface Disk {
   readonly isGenuine: boolean;
   /** The time that each commit takes in addition. */
   commitDelayMs: number;
-  /** If set, that is the time of each sync, and some commits have several. */
-  checkpoints?: Checkpoints | undefined;
   incarnation: number;
   /** The registers that each commit saved. */
   readonly journal: (readonly string[])[];

@@ -371,8 +371,7 @@ export class SimulatedStore implements Store {
     const fails = this.#dice.chance(faults.failedCommitShare);
     const isKept = !fails || this.#dice.chance(0.5);
     const what = fails ? `failed commit, ${isKept ? 'kept' : 'gone'}` : 'commit';
-    const delayMs = this.#disk.commitDelayMs * (this.#disk.checkpoints?.syncsOf(changes) ?? 1);
-    this.#lastCommitMs = Math.max(this.#lastCommitMs, timeline.nowMs + this.#commitMs()) + delayMs;
+    this.#lastCommitMs = Math.max(this.#lastCommitMs, timeline.nowMs + this.#commitMs()) + this.#disk.commitDelayMs;
     return new Promise((resolve, reject) => {
       if (tampering.resolvesEarly) resolve();
       timeline.plan(this.#lastCommitMs - timeline.nowMs, () => {

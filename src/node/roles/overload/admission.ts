@@ -10,8 +10,8 @@ import { OperationQueue } from './queue.ts';
  * - A window says how much is begun: what the member finishes in a short time, at the rate that it has measured.
  * - The rest waits in the order of its arrival. What adds no work does not wait: a known decision, and a retry.
  * - One rule sheds: what has waited for too long is refused, and nothing of it was started. A burst may wait long,
- *   because it ends. A queue that has had to shed is a flood. Until it stays empty, the wait is short, so that
- *   clients are still there when they win. That is CoDel, as servers use it.
+ *   because it ends. A queue that has had to shed is a flood. Until it is empty, the wait is short, so that clients
+ *   are still there when they win. That is CoDel, as servers use it.
  *
  * A window that is too small wastes capacity. One that is too large makes writes time out. The settings bound the
  * memory besides, and the service paces the parsing of messages.

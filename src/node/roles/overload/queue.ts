@@ -26,8 +26,6 @@ export class OperationQueue {
   #first: Waiting | undefined;
   #last: Waiting | undefined;
   #isFlood = false;
-  /** Until then an empty queue is no end of a flood. A slow member sheds all at once, and the callers only pause. */
-  #lullUntilMs = Number.NEGATIVE_INFINITY;
   #isWaking = false;
   #isLooking = false;
 
@@ -41,7 +39,7 @@ export class OperationQueue {
     return this.#first === undefined && this.#window.hasRoom;
   }
 
-  /** Whether operations wait, and some were shed since the queue was last empty, or just before. */
+  /** Whether operations have been shed since the queue was last empty. */
   get isFlood(): boolean {
     return this.#isFlood;
   }
@@ -67,7 +65,6 @@ export class OperationQueue {
 
   wait(onTurn: OnTurn): void {
     const waiting = { sinceMs: this.#context.clock.now(), onTurn, next: undefined };
-    this.#isFlood ||= waiting.sinceMs < this.#lullUntilMs;
     if (this.#last === undefined) this.#first = waiting;
     else this.#last.next = waiting;
     this.#last = waiting;
@@ -101,7 +98,6 @@ export class OperationQueue {
       const isLate = nowMs - waiting.sinceMs > this.#waitMs;
       if (!isLate && !this.#window.hasRoom) return;
       this.#isFlood ||= isLate;
-      if (isLate) this.#lullUntilMs = nowMs + this.#window.stepsMs;
       this.#first = waiting.next;
       // A dead entry in the old generation would keep its young successors alive.
       waiting.next = undefined;

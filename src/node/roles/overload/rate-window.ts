@@ -18,6 +18,8 @@ const BATCHES_MIN = 1 / 16;
 const OPERATIONS_MAX = 4_096;
 /** The target in steps. An operation has its own, and may first wait for a batch and for a commit in progress. */
 const TARGET_STEPS = 3;
+/** The longest target, as a multiple of `operationTimeoutMs`. A longer step was a stall. */
+const TARGET_TIMEOUTS_MAX = 1.25;
 /** The time over which steps are averaged. */
 const STEPS_MS = 3_000;
 /** The most by which the window exceeds the work that was finished during one operation. */
@@ -63,11 +65,6 @@ export class RateWindow {
     return this.#begun < this.#size && this.#operations < OPERATIONS_MAX * this.#scale;
   }
 
-  /** The time of the steps that an operation needs. With a target above its timeout, a checkpoint would make it expire. */
-  get stepsMs(): number {
-    return Math.min(TARGET_STEPS * this.#stepMs, this.#context.settings.operationTimeoutMs);
-  }
-
   begin(bytes: number): Begun {
     const { clock, settings, transport } = this.#context;
     const share =
@@ -105,6 +102,7 @@ export class RateWindow {
 
   get #targetMs(): number {
     const { settings, timeouts } = this.#context;
-    return Math.max(Math.min(timeouts.phaseMs, settings.operationTimeoutMs), this.stepsMs);
+    const neededMs = Math.max(timeouts.phaseMs, TARGET_STEPS * this.#stepMs);
+    return Math.min(neededMs, TARGET_TIMEOUTS_MAX * settings.operationTimeoutMs);
   }
 }

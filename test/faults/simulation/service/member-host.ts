@@ -3,7 +3,6 @@ import type { Settings } from '../../../../src/common/settings.ts';
 import { assemble, type Machine } from '../../../../src/node/assemble.ts';
 import type { SteleNode } from '../../../../src/node/index.ts';
 import { NO_EPOCH, peersIn } from '../../../../src/protocol/epochs.ts';
-import type { Checkpoints } from '../checkpoints.ts';
 import { type Disk, emptyDisk, loseIndex } from '../disk.ts';
 import { HangingDisk } from './hanging-disk.ts';
 import type { ServiceWorld } from './service-world.ts';
@@ -89,8 +88,7 @@ export class MemberHost {
   }
 
   /** Adds a time to each commit. */
-  slowDown(commitDelayMs: number, checkpoints?: Checkpoints): void {
-    this.#disk.checkpoints = checkpoints;
+  slowDown(commitDelayMs: number): void {
     this.#disk.commitDelayMs = commitDelayMs;
   }
 

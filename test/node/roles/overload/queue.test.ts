@@ -110,21 +110,4 @@ describe('operations that wait', () => {
     await clock.pass(2_400);
     expect(shed).toHaveLength(3);
   });
-
-  test.each([
-    { pauseMs: 500, late: 1 },
-    { pauseMs: 1_600, late: 0 },
-  ])('on slow disks, a flood outlasts only a short pause: $pauseMs ms', async ({ pauseMs, late }) => {
-    const { queue, clock, shed, add, step } = world();
-    add(1);
-    await step(700);
-    add(1_000);
-    await clock.pass(2_600);
-    expect(queue.isFlood).toBe(false);
-    const before = shed.length;
-    await clock.pass(pauseMs);
-    add(1);
-    await clock.pass(500);
-    expect([before > 0, shed.length - before]).toEqual([true, late]);
-  });
 });
