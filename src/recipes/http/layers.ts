@@ -24,6 +24,12 @@ export function isInLayerOf(identity: object): boolean {
   return requests.has(identity) && context?.getStore()?.request === requests.get(identity);
 }
 
+/** Returns a callback that runs in the present layer, whoever calls it. */
+export function keepingLayer<Args extends unknown[]>(callback: (...args: Args) => void): (...args: Args) => void {
+  const present = context?.getStore();
+  return present === undefined ? callback : (...args) => context?.run(present, callback, ...args);
+}
+
 /** The functions that a request enters after the idempotency middleware. Later ones have higher numbers. */
 export class Layers {
   readonly #request: number;

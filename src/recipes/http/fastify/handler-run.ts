@@ -118,7 +118,7 @@ export class HandlerRun {
 
   /** Continues with the hooks. Fastify's own error page reaches them past `send`, and so in the handler's layer. */
   toHooks(delivery: Delivery, proceed: () => void): void {
-    if (this.#thrown !== undefined && delivery.isOwn) this.#layers.within(this.#hooksLayer, proceed);
+    if (delivery.isOwn && !this.#isInHooks) this.#layers.within(this.#hooksLayer, proceed);
     else proceed();
   }
 

@@ -1,6 +1,7 @@
+import { keepingLayer } from '../layers.ts';
 import { type NodeResponse, spareResponse } from '../node/response.ts';
 import { unknownVersion } from '../problems.ts';
-import type { Reply } from './reply.ts';
+import type { Done, Reply } from './reply.ts';
 
 /*
  * This file has all that the plugin knows beyond the public interfaces of Fastify and @fastify/cookie. Those offer no
@@ -9,13 +10,15 @@ import type { Reply } from './reply.ts';
  */
 
 type Hook = (...args: never[]) => unknown;
+type PayloadHook = (request: object, reply: Reply, payload: unknown, done: Done) => unknown;
 
 /** Fastify's record of a route. It reads the handler and the hooks from here for each request. */
 export interface RouteContext {
   handler(request: object, reply: Reply): unknown;
   preHandler: readonly Hook[] | null;
   onError: Hook[] | null;
-  readonly onSend: Hook[];
+  readonly preSerialization: PayloadHook[] | null;
+  readonly onSend: PayloadHook[];
   readonly Reply: new (raw: NodeResponse, request: object, log: unknown) => Reply;
 }
 
@@ -60,10 +63,22 @@ export function addLastHook(route: RouteContext, hook: Hook): void {
 }
 
 /** Adds hooks before all `onError` hooks, and around all `onSend` hooks. `callNotFound` shares the list of the latter. */
-export function surround(route: RouteContext, onError: Hook, before: Hook, after: Hook): void {
+export function surround(route: RouteContext, onError: Hook, before: PayloadHook, after: PayloadHook): void {
   route.onError = [onError, ...(route.onError ?? [])];
   route.onSend.unshift(before);
-  route.onSend.push(after);
+  route.onSend.push(stayingInLayer(after));
+}
+
+/**
+ * Keeps a response in its layer from one hook to the next, also if a hook calls back from a pool or a queue. In any other
+ * layer the reply counts as sent, and Fastify would drop the response.
+ */
+export function keepHooksInLayer({ preSerialization, onSend }: RouteContext): void {
+  for (const hooks of [preSerialization ?? [], onSend]) hooks.splice(0, hooks.length, ...hooks.map(stayingInLayer));
+}
+
+function stayingInLayer(hook: PayloadHook): PayloadHook {
+  return (request, reply, payload, done) => hook(request, reply, payload, keepingLayer(done));
 }
 
 /** Returns the cookies of `reply.setCookie` that are not in the headers yet. */

@@ -4,7 +4,7 @@ import { Guard } from '../guard.ts';
 import type { HttpIdempotencyOptions } from '../options.ts';
 import { ensureRun } from '../runs.ts';
 import { FastifyGuardedRequest } from './guarded-request.ts';
-import { addLastHook, assertKnown, type RouteContext, routeOf, surround } from './internals.ts';
+import { addLastHook, assertKnown, keepHooksInLayer, type RouteContext, routeOf, surround } from './internals.ts';
 import { tapBody } from './raw-body.ts';
 import type { Done, FastifyRequestLike, Reply } from './reply.ts';
 
@@ -53,10 +53,13 @@ export function fastifyIdempotency<Request extends FastifyRequestLike = FastifyR
     if (covered.has(route)) return;
     assertKnown(request, reply);
     covered.add(route);
+    if (!wrapped.has(route)) {
+      wrapHandler(route);
+      keepHooksInLayer(route);
+    }
     // A replay skips whatever follows. The hooks of a route are complete only now, whenever the plugin was registered.
     addLastHook(route, stele);
     surround(route, hookOf('onError'), hookOf('beforeHooks'), hookOf('afterHooks'));
-    if (!wrapped.has(route)) wrapHandler(route);
   };
   const hooks = {
     onRequest(request: Request, reply: Reply, done: Done) {
