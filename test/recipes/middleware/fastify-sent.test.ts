@@ -14,6 +14,8 @@ beforeEach(() => {
 });
 afterEach(() => registers[Symbol.asyncDispose]());
 
+const OPTIONS = { callerOf: () => 'ann', waitMs: 60_000 };
+
 const HOOKS: Record<string, (app: FastifyInstance) => unknown> = {
   'no hook': () => undefined,
   'an onSend hook that calls back from a pool': (app) =>
@@ -25,13 +27,15 @@ const HOOKS: Record<string, (app: FastifyInstance) => unknown> = {
 const HANDLERS: [string, RouteHandlerMethod, status: number][] = [
   ['a result', async () => ({ message: 'decided' }), 200],
   ['a thrown answer', async () => fail(Object.assign(new Error('decided'), { statusCode: 402 })), 402],
+  ['the page of callNotFound', (_, reply) => reply.callNotFound(), 404],
 ];
 
 describe.each([[['pay']], [['pay', 'inner']]])('under the scopes %j', (scopes) => {
-  async function start(handler: RouteHandlerMethod, prepare: (app: FastifyInstance) => unknown) {
+  async function start(handler: RouteHandlerMethod, prepare: (app: FastifyInstance) => unknown, options = {}) {
     const app = fastify();
-    for (const scope of scopes) await app.register(fastifyIdempotency(registers, { scope, callerOf: () => 'ann' }));
+    for (const scope of scopes) await app.register(fastifyIdempotency(registers, { ...OPTIONS, ...options, scope }));
     prepare(app);
+    app.setNotFoundHandler((_, reply) => reply.code(404).send({ message: 'decided' }));
     await app.post('/pay', handler).ready();
     const send = await clientOf(app.routing);
     return () => send({ signal: AbortSignal.timeout(20_000) });
@@ -46,6 +50,18 @@ describe.each([[['pay']], [['pay', 'inner']]])('under the scopes %j', (scopes) =
       expect(handler).toHaveBeenCalledOnce();
     });
   });
+
+  test.each(HANDLERS)(
+    'an onSend hook that fails for %s gives an error, and the retry runs',
+    async (_, handle, status) => {
+      const commit = vi.fn(async () => undefined).mockRejectedValueOnce(new Error('no commit'));
+      const handler = vi.fn(handle);
+      const send = await start(handler, (app) => app.addHook('onSend', commit), { releaseOnError: true });
+      expect(await send()).toMatchObject({ isReplay: false, body: expect.stringContaining('no commit') });
+      expect(await send()).toMatchObject({ status, isReplay: false, body: expect.stringContaining('decided') });
+      expect(handler).toHaveBeenCalledTimes(2);
+    },
+  );
 
   test('a pool that sends its own response, and then calls back, does not replace the one in the hooks', async () => {
     const seen: boolean[] = [];

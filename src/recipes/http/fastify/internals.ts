@@ -16,8 +16,8 @@ type PayloadHook = (request: object, reply: Reply, payload: unknown, done: Done)
 export interface RouteContext {
   handler(request: object, reply: Reply): unknown;
   preHandler: readonly Hook[] | null;
-  onError: Hook[] | null;
-  readonly preSerialization: PayloadHook[] | null;
+  onError: PayloadHook[] | null;
+  preSerialization: PayloadHook[] | null;
   readonly onSend: PayloadHook[];
   readonly Reply: new (raw: NodeResponse, request: object, log: unknown) => Reply;
 }
@@ -34,6 +34,7 @@ function readerOf<Value>(description: string): (object: object) => Value | undef
 }
 
 const contextIn = readerOf<RouteContext>('fastify.context');
+const notFoundIn = readerOf<RouteContext | null>('fastify.404ContextKey');
 const serializerIn = readerOf<unknown>('fastify.reply.serializer');
 const cookiesIn = readerOf<Map<string, { name: string; value: string; opts: unknown }> | null>(
   'fastify.reply.setCookies',
@@ -62,9 +63,12 @@ export function addLastHook(route: RouteContext, hook: Hook): void {
   route.preHandler = [...(route.preHandler ?? []), hook];
 }
 
-/** Adds hooks before all `onError` hooks, and around all `onSend` hooks. `callNotFound` shares the list of the latter. */
-export function surround(route: RouteContext, onError: Hook, before: PayloadHook, after: PayloadHook): void {
-  route.onError = [onError, ...(route.onError ?? [])];
+/** Returns a route, and its own record for `callNotFound`. The two share only their list of `onSend` hooks. */
+const recordsOf = (route: RouteContext) => [route, notFoundIn(route) ?? []].flat();
+
+/** Adds hooks before all `onError` hooks, and around all `onSend` hooks. */
+export function surround(route: RouteContext, onError: PayloadHook, before: PayloadHook, after: PayloadHook): void {
+  for (const record of recordsOf(route)) record.onError = [stayingInLayer(onError), ...(record.onError ?? [])];
   route.onSend.unshift(before);
   route.onSend.push(stayingInLayer(after));
 }
@@ -73,8 +77,9 @@ export function surround(route: RouteContext, onError: Hook, before: PayloadHook
  * Keeps a response in its layer from one hook to the next, also if a hook calls back from a pool or a queue. In any other
  * layer the reply counts as sent, and Fastify would drop the response.
  */
-export function keepHooksInLayer({ preSerialization, onSend }: RouteContext): void {
-  for (const hooks of [preSerialization ?? [], onSend]) hooks.splice(0, hooks.length, ...hooks.map(stayingInLayer));
+export function keepHooksInLayer(route: RouteContext): void {
+  for (const record of recordsOf(route)) record.preSerialization &&= record.preSerialization.map(stayingInLayer);
+  route.onSend.splice(0, route.onSend.length, ...route.onSend.map(stayingInLayer));
 }
 
 function stayingInLayer(hook: PayloadHook): PayloadHook {
