@@ -1,5 +1,7 @@
+type Name = string | symbol;
+
 /** Returns the object that is to take an access, or undefined to leave it to the original. */
-type TargetOf = (access: 'use' | 'assign', name: string) => object | undefined;
+type TargetOf<Of> = (access: 'use' | 'assign', name: Of) => object | undefined;
 
 interface Accessors {
   get(): unknown;
@@ -8,12 +10,12 @@ interface Accessors {
 
 /** The accessors of the first diversion of each name. */
 const FIRST = Symbol('stele.diverted');
-type Diverted = object & { readonly [FIRST]?: Map<string, Accessors> };
-const shared = new Map<string, PropertyDescriptor>();
+type Diverted = object & { readonly [FIRST]?: Map<Name, Accessors> };
+const shared = new Map<Name, PropertyDescriptor>();
 
 /** Lets another object stand in for some properties and methods of an object, whose identity stays the same. */
-export function divert(object: Diverted, names: readonly string[], targetOf: TargetOf): void {
-  const first = (Object.hasOwn(object, FIRST) && object[FIRST]) || new Map<string, Accessors>();
+export function divert<Of extends Name>(object: Diverted, names: readonly Of[], targetOf: TargetOf<Of>): void {
+  const first = (Object.hasOwn(object, FIRST) && object[FIRST]) || new Map<Name, Accessors>();
   Object.defineProperty(object, FIRST, { value: first });
   for (const name of names) {
     const original = descriptorOf(object, name);
@@ -28,7 +30,7 @@ export function divert(object: Diverted, names: readonly string[], targetOf: Tar
 }
 
 /** Returns accessors that serve all objects. With accessors of its own, V8 would turn each object into a slow one. */
-function sharedDescriptor(name: string): PropertyDescriptor {
+function sharedDescriptor(name: Name): PropertyDescriptor {
   const descriptor = shared.get(name) ?? {
     configurable: true,
     get(this: Diverted) {
@@ -42,7 +44,12 @@ function sharedDescriptor(name: string): PropertyDescriptor {
   return descriptor;
 }
 
-function accessorsOf(object: object, name: string, original: PropertyDescriptor, targetOf: TargetOf): Accessors {
+function accessorsOf<Of extends Name>(
+  object: object,
+  name: Of,
+  original: PropertyDescriptor,
+  targetOf: TargetOf<Of>,
+): Accessors {
   const invoke = (method: () => unknown, args: unknown[]) => {
     const target = targetOf('use', name) ?? object;
     const result = Reflect.apply(target === object ? method : Reflect.get(target, name), target, args);
@@ -67,7 +74,7 @@ function accessorsOf(object: object, name: string, original: PropertyDescriptor,
   };
 }
 
-function descriptorOf(object: object | null, name: string): PropertyDescriptor | undefined {
+function descriptorOf(object: object | null, name: Name): PropertyDescriptor | undefined {
   if (object === null) return undefined;
   return Object.getOwnPropertyDescriptor(object, name) ?? descriptorOf(Object.getPrototypeOf(object), name);
 }

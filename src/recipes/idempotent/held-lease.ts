@@ -19,7 +19,7 @@ export class HeldLease {
   readonly #sinceMs: number;
   readonly #loss = new AbortController();
   readonly #work: Promise<unknown>[] = [];
-  #limitMs: () => number | undefined = () => undefined;
+  #limitMs: (() => number | undefined) | undefined;
   #isHeld = true;
   #renewal: Timer | undefined;
   #lapse: Timer | undefined;
@@ -48,7 +48,7 @@ export class HeldLease {
 
   /** The end of the last possible term, by `performance.now()`. */
   get untilMs(): number {
-    return this.#sinceMs + (this.#limitMs() ?? this.#claim.leaseMs);
+    return this.#sinceMs + (this.#limitMs?.() ?? this.#claim.leaseMs);
   }
 
   /** Shortens the whole lease to the length that a function returns, while it returns one. */
@@ -69,6 +69,8 @@ export class HeldLease {
 
   #stop(): void {
     this.#isHeld = false;
+    // The function holds a whole request, which a minor collection could otherwise not free.
+    this.#limitMs = undefined;
     clearTimeout(this.#renewal);
     clearTimeout(this.#lapse);
     this.#stopAnswering?.();

@@ -43,9 +43,18 @@ export interface IdempotentRun {
   readonly signal: AbortSignal;
 }
 
+const SOURCE = Symbol('stele.signalSource');
+/** All runs share one getter. V8 allocates accessors in its old generation, where they would keep each call alive. */
+const SIGNAL: PropertyDescriptor = {
+  get(this: { readonly [SOURCE]: { readonly signal: AbortSignal } }) {
+    return this[SOURCE].signal;
+  },
+};
+
 /** Returns a run, whose signal is only made if it is used. */
 export function runOf(attempt: number, id: string, source: { readonly signal: AbortSignal }): IdempotentRun {
-  return Object.defineProperty({ attempt, id }, 'signal', { get: () => source.signal }) as IdempotentRun;
+  const run = Object.defineProperty({ attempt, id }, SOURCE, { value: source });
+  return Object.defineProperty(run, 'signal', SIGNAL) as IdempotentRun;
 }
 
 /** The result of a key, and the attempt that produced it. */

@@ -83,7 +83,7 @@ export class Delivery {
   }
 
   fail(error: unknown, done: Done): void {
-    this.#proceed = () => done();
+    this.#holdFor(() => done());
     this.#reject(error);
   }
 
@@ -122,15 +122,20 @@ export class Delivery {
         done(null, payloadOf(answer));
       }
     };
-    this.#proceed = (instead = { answer: outcome }) => {
+    this.#holdFor((instead = { answer: outcome }) => {
       try {
         send(instead);
       } catch (error) {
         // Node may refuse the response. Fastify catches that only while it is calling a hook.
         done(error);
       }
-    };
+    });
     this.#resolve(outcome);
+  }
+
+  /** Takes the function as an argument, for the reason in override.ts. */
+  #holdFor(proceed: (instead?: Instead) => void): void {
+    this.#proceed = proceed;
   }
 }
 

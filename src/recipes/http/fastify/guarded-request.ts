@@ -4,6 +4,7 @@ import { pairsOf, send } from '../node/response.ts';
 import type { Answer } from '../responses.ts';
 import { ensureRun } from '../runs.ts';
 import { HandlerRun } from './handler-run.ts';
+import { unlockedUntil } from './internals.ts';
 import { takeTappedBody } from './raw-body.ts';
 import { finishReplay } from './replays.ts';
 import { type Done, type FastifyRequestLike, isUnsendable, payloadOf, type Reply, setHead } from './reply.ts';
@@ -37,7 +38,11 @@ export class FastifyGuardedRequest<Request extends FastifyRequestLike> {
       url: request.originalUrl,
       parsed: { body: request.body, ...takeTappedBody(request.raw) },
       presetHeaders: () => pairsOf(reply.getHeaders()),
-      isAnswered: () => this.#isAnswered || reply.sent,
+      isAnswered: () => {
+        // A response that has interrupted an earlier plugin may not have reached the hooks yet.
+        this.#isAnswered ||= this.#outer?.held.isInterrupted === true;
+        return this.#isAnswered || reply.sent;
+      },
       args: () => [request],
       run: (_, attempt, isAnswer) => {
         this.run = new HandlerRun(request, reply, attempt, this.#outer, { isAnswer, toErrorHandler: next });
@@ -61,7 +66,7 @@ export class FastifyGuardedRequest<Request extends FastifyRequestLike> {
     this.run?.deliveryOf(reply, error);
     const delivery = this.run?.takeDelivery(reply, error);
     if (delivery === undefined) this.#pass(done);
-    else delivery.fail(error, done);
+    else delivery.fail(error, unlockedUntil(reply, done));
     if (reply === this.#reply && !delivery?.isOwn) delivery?.proceed();
   }
 

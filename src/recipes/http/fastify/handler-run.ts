@@ -3,9 +3,10 @@ import { divert } from '../divert.ts';
 import { Layers } from '../layers.ts';
 import { HeldResponse } from '../node/held-response.ts';
 import { pairsOf } from '../node/response.ts';
+import { override } from '../override.ts';
 import { type IsAnswer, responseFor } from '../thrown.ts';
 import { Delivery } from './delivery.ts';
-import { pendingCookiesOf, spareReply, takeCookies } from './internals.ts';
+import { lockOf, pendingCookiesOf, spareReply, takeCookies } from './internals.ts';
 import { addCookies, type FastifyRequestLike, type Reply, setHead } from './reply.ts';
 
 const STATUS_WRITERS = ['code', 'status', 'redirect'];
@@ -82,6 +83,7 @@ export class HandlerRun {
           // The last plugin sends the response, so its spare reply must get the head.
           return this.#inner?.held.isInterrupted ? undefined : this.#spareReply();
         });
+        divert(reply, lockOf(reply), () => this.#spareReply());
         for (const resolve of this.#onInterrupt) resolve();
       },
     });
@@ -138,7 +140,7 @@ export class HandlerRun {
     const { send, then } = reply;
     const layers = this.#layers;
     const sendTo = (target: Reply, payload: unknown) => (target === reply ? send : target.send).call(target, payload);
-    reply.send = (payload) => {
+    override(reply, 'send', (payload) => {
       const target = this.#spareReply() ?? reply;
       const error = errorIn(payload);
       if (this.#isSent) this.#deliveries.get(target)?.resetStatus();
@@ -148,7 +150,7 @@ export class HandlerRun {
       else if (this.#deliveries.has(target) || !this.#deliver(target, error)?.isOwn) sendTo(target, payload);
       else layers.within(this.#hooksLayer, () => sendTo(target, payload));
       return reply;
-    };
+    });
     // Fastify's own `then` never calls back if the connection closes before the response is sent.
     const sending = () =>
       new Promise<void>((resolve, reject) => {
@@ -158,11 +160,10 @@ export class HandlerRun {
         this.held.whenSent(resolve);
       });
     // Sending a response may have to wait for the handler's end, so `await reply` ends when the response is complete.
-    // biome-ignore lint/suspicious/noThenProperty: A reply of Fastify is a thenable.
-    reply.then = (resolve, reject = () => undefined) => {
+    override(reply, 'then', (resolve, reject = () => undefined) => {
       this.#hasAwaitedReply ||= layers.isInHandler;
       void (layers.isInHandler ? this.#answered() : sending()).then(() => resolve(), reject);
-    };
+    });
     divert(reply, ['sent'], () => (this.#isSent ? { sent: true } : this.#spareReply()));
   }
 

@@ -86,6 +86,23 @@ function stayingInLayer(hook: PayloadHook): PayloadHook {
   return (request, reply, payload, done) => hook(request, reply, payload, keepingLayer(done));
 }
 
+/** Returns the key of the flag by which Fastify locks a reply: during the `onError` hooks, and after `handlerTimeout`. */
+export function lockOf(reply: Reply): symbol[] {
+  return Object.getOwnPropertySymbols(reply).filter((one) => one.description === 'fastify.reply.isRunningOnErrorHook');
+}
+
+/** Lets a timeout answer until an `onError` hook calls back. Its `send` would otherwise throw, and end the process. */
+export function unlockedUntil(reply: Reply, done: Done): Done {
+  const setLock = (isLocked: boolean) => {
+    for (const lock of lockOf(reply)) Reflect.set(reply, lock, isLocked);
+  };
+  setLock(false);
+  return () => {
+    setLock(true);
+    done();
+  };
+}
+
 /** Returns the cookies of `reply.setCookie` that are not in the headers yet. */
 export function pendingCookiesOf(reply: Reply): unknown[] {
   return 'setCookie' in reply ? [...(cookiesIn(reply)?.values() ?? [])] : [];

@@ -1,5 +1,6 @@
 import type { NodeRequest } from '../node/request.ts';
 import { isFileless, type Parsed } from '../node/uploads.ts';
+import { override } from '../override.ts';
 
 /** A larger body is compared as its parser and validators leave it. Fastify's default limit is 1 MiB. */
 const RAW_BYTES_MAX = 16_777_216;
@@ -19,7 +20,7 @@ export function tapBody(request: Tapped): void {
   let length = 0;
   request[CHUNKS] = [];
   // A listener for `data` would start the flow, and the parser could miss the beginning.
-  request.emit = (...args) => {
+  override(request, 'emit', (...args) => {
     if (args[0] === 'data') {
       const chunk = args[1] as Uint8Array | string;
       length += chunk.length;
@@ -27,7 +28,7 @@ export function tapBody(request: Tapped): void {
       request[CHUNKS]?.push(typeof chunk === 'string' ? Buffer.from(chunk) : chunk);
     }
     return emit?.apply(request, args) ?? false;
-  };
+  });
 }
 
 /** Returns the bytes that were read so far, and keeps no more. Of a form, it only tells whether they rule out a file. */

@@ -1,5 +1,6 @@
 import type { Attempt } from '../attempt.ts';
 import { type Layers, OUTSIDE } from '../layers.ts';
+import { override } from '../override.ts';
 import { warnOfWaiting } from '../problems.ts';
 import type { Answer } from '../responses.ts';
 import { hasArrived } from './body.ts';
@@ -175,12 +176,12 @@ export class DisconnectFilter implements Audience {
   #keepBody(request: Request): void {
     const { socket, destroy } = request;
     if (destroy === undefined || request.readableEnded) return;
-    request.destroy = (...args) => {
+    override(request, 'destroy', (...args) => {
       const isEarly = !this.isOver && socket?.writable === false && hasArrived(request) && !request.readableEnded;
       if (!isEarly) return destroy.apply(request, args);
       this.#postponed.push(() => destroy.apply(request, args));
       return request;
-    };
+    });
   }
 }
 

@@ -1,6 +1,7 @@
 import { type Attempt, isTimeoutStatus } from '../attempt.ts';
 import { divert } from '../divert.ts';
 import type { Layers } from '../layers.ts';
+import { override } from '../override.ts';
 import type { Answer, HeaderPairs, HttpResponse } from '../responses.ts';
 import { type IsAnswer, standInFor } from '../thrown.ts';
 import { Capture, conversionsOf } from './capture.ts';
@@ -154,10 +155,10 @@ export class HeldResponse {
     for (const name of names) {
       const method = methods[name];
       if (method === undefined) continue;
-      methods[name] = (...args) => {
+      override(methods, name, (...args) => {
         this.#noteHead();
         return method.apply(object, args);
-      };
+      });
     }
   }
 
@@ -169,10 +170,10 @@ export class HeldResponse {
     response.once('pipe', (piped?: typeof source) => {
       source = piped;
     });
-    response.destroy = (...args) => {
+    override(response, 'destroy', (...args) => {
       if (this.#layers.isInHandler || source?.destroyed) this.#attempt.noteDestroyed();
       return destroy.apply(response, args);
-    };
+    });
   }
 
   #noteEnd(): void {
