@@ -140,6 +140,18 @@ describe('runIdempotent', () => {
     const { result, id } = await soon(recipes.runIdempotent(registers, REQUEST, (run) => run));
     expect(result).toEqual({ attempt: 1, id });
   });
+
+  test('finds its signal through a proxy that wraps nested objects', async () => {
+    const deep = <Target extends object>(target: Target): Target =>
+      new Proxy(target, {
+        get(_, name, receiver) {
+          const value: unknown = Reflect.get(target, name, receiver);
+          return value instanceof Object && !(value instanceof AbortSignal) ? deep(value) : value;
+        },
+      });
+    const { result } = await soon(recipes.runIdempotent(registers, REQUEST, (run) => deep(run).signal === run.signal));
+    expect(result).toBe(true);
+  });
 });
 
 test.each(Object.entries(FRAMEWORKS))('%s keeps the key of a slow handler, and signals its loss', async (_, build) => {

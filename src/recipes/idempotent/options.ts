@@ -43,17 +43,17 @@ export interface IdempotentRun {
   readonly signal: AbortSignal;
 }
 
-const SOURCE = Symbol('stele.signalSource');
+const SIGNAL_OF = Symbol('stele.signalOf');
 /** All runs share one getter. V8 allocates accessors in its old generation, where they would keep each call alive. */
 const SIGNAL: PropertyDescriptor = {
-  get(this: { readonly [SOURCE]: { readonly signal: AbortSignal } }) {
-    return this[SOURCE].signal;
+  get(this: { [SIGNAL_OF](): AbortSignal }) {
+    return this[SIGNAL_OF]();
   },
 };
 
 /** Returns a run, whose signal is only made if it is used. */
 export function runOf(attempt: number, id: string, source: { readonly signal: AbortSignal }): IdempotentRun {
-  const run = Object.defineProperty({ attempt, id }, SOURCE, { value: source });
+  const run = Object.defineProperty({ attempt, id }, SIGNAL_OF, { configurable: true, value: () => source.signal });
   return Object.defineProperty(run, 'signal', SIGNAL) as IdempotentRun;
 }
 
