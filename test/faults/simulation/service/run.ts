@@ -6,6 +6,7 @@ import { recordDecisions } from './clients/load.ts';
 import { retireAllAlong } from './clients/operator.ts';
 import { settleAll } from './clients/settle.ts';
 import { bringFaults, outagesIn } from './faults.ts';
+import { recordCatchUpsBehindCuts } from './operations/catch-ups-behind-cuts.ts';
 import { WATCHED_WITHIN_MS } from './operations/operation-checker.ts';
 import { startTraffic } from './operations/traffic.ts';
 import { SCENES, type Scene } from './scenes.ts';
@@ -52,9 +53,10 @@ const underFaults: Scene = async (world, client) => {
     working.push(client.process.call(operate));
   }
   const traffic = await startTraffic(world, STEADY_PER_SECOND, ['>']);
+  const catchUpsOf = recordCatchUpsBehindCuts(world, () => isOver);
   const faults = await bringFaults(world, FAULTY_MS);
   const outages = outagesIn(faults, world.hasDuplicates);
-  const hiddenLosses = faults.filter(({ name }) => name === 'lost answers');
+  const lostAnswers = faults.filter(({ name }) => name === 'lost answers');
   // A list waits for its member to catch up, which takes a round trip for each small page: see LIMITS.md.
   const isCatchUpSlow = world.nats.lateShare > 0 && client.nats.info?.max_payload === SMALL_PAYLOAD_BYTES;
   const listOutages = isCatchUpSlow ? [{ fromMs: 0, toMs: world.timeline.nowMs }] : outages;
@@ -64,7 +66,7 @@ const underFaults: Scene = async (world, client) => {
     endsWithinMs: Math.max(ENDS_WITHIN_MS, BACKLOG_MS / world.settings.pendingOperationsMax),
     watchedWithinMs: WATCHED_WITHIN_MS,
     outagesOf: (_, duty) => (duty === 'list' ? listOutages : outages),
-    hiddenLosses,
+    hiddenLossesOf: (name) => [...lostAnswers, ...catchUpsOf(name)],
   });
   await Promise.all(working);
   const [name, scene] = world.dice.pick(Object.entries(SCENES));

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import * as allRules from '../../../../src/node/follow/all-rules.ts';
 import { Announcer } from '../../../../src/node/roles/announcer/announcer.ts';
 import { longTest, sample } from '../../../support/long.ts';
@@ -6,6 +6,7 @@ import { formatCall } from '../history/history.ts';
 import { explainService } from './command.ts';
 import { HISTORY_SCENES, NO_HISTORY, NOT_RETIRED } from './history-scenes.ts';
 import { MemberHost } from './member-host.ts';
+import { IS_WATCHED } from './operations/operation-checker.ts';
 import { simulateService } from './run.ts';
 import { SCENES } from './scenes.ts';
 import { SERVICE_SEEDED_BUGS } from './seeded-bugs.ts';
@@ -59,6 +60,14 @@ describe('members publish no history and no retired value', () => {
     const { violations } = await simulateService(1, { scene, hasRegions: true });
     expect(violations.map((violation) => violation.property)).toContain(property);
   });
+});
+
+longTest('behind a cut link, only a region that catches up may miss a write without a gap', async () => {
+  onTestFinished(() => void vi.restoreAllMocks());
+  const violations = async () => (await simulateService(596, { hasRegions: true })).violations;
+  expect(await violations()).toEqual([]);
+  vi.spyOn(Announcer.prototype, 'onFound').mockReturnValue();
+  expect((await violations()).map(({ property }) => property)).toContain(IS_WATCHED);
 });
 
 test.each(sample(SERVICE_SEEDED_BUGS, 3))('the checker finds $name', async (mistake) => {

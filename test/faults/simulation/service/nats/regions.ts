@@ -34,6 +34,12 @@ export class Regions {
     return NAMES[number % NAMES.length] ?? '';
   }
 
+  /** Returns whether a link of the region of a process is cut. */
+  isCutOff(process: string): boolean {
+    const own = NAMES.map((other) => linkOf(this.of(process), other));
+    return [...this.#cuts].some(({ links }) => links.some((link) => own.includes(link)));
+  }
+
   /** Carries a message between the servers of two processes. */
   carry(from: string, to: string, arrive: () => void): void {
     const [here, there] = [this.of(from), this.of(to)];

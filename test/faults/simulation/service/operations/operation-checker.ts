@@ -20,8 +20,8 @@ export interface Terms {
   readonly watchedWithinMs: number;
   /** Returns the outages of a client, in the order in which they began. */
   readonly outagesOf: (client: string, duty: Operation['kind'] | 'watch') => readonly Outage[];
-  /** The times in which announcements were lost where no member can see it, beside other faults: see LIMITS.md. */
-  readonly hiddenLosses?: readonly Outage[];
+  /** Returns the times in which a client may lose announcements without a gap: see "Limits of a watch" in GUIDE.md. */
+  readonly hiddenLossesOf?: (client: string) => readonly Outage[];
 }
 
 /** Something that must happen by a deadline. */
@@ -60,7 +60,7 @@ function dutyToEnd(client: string, { kind, name, beganMs, endedMs }: Operation, 
 function dutiesToYield(client: string, watched: Watched, operation: Operation, terms: Terms): Duty[] {
   const { name, beganMs, endedMs, hasWon } = operation;
   if (!hasWon || endedMs === undefined || !matcherOf(watched.pattern)(name)) return [];
-  if (terms.hiddenLosses?.some(({ fromMs, toMs }) => fromMs <= endedMs && beganMs <= toMs)) return [];
+  if (terms.hiddenLossesOf?.(client).some(({ fromMs, toMs }) => fromMs <= endedMs && beganMs <= toMs)) return [];
   const dueMs = deadlineOf(endedMs, terms.watchedWithinMs, terms.outagesOf(client, 'watch'));
   const timesMs = [watched.decisionsMs.get(name) ?? [], watched.gapsMs.find((atMs) => atMs > beganMs) ?? []].flat();
   const metMs = timesMs.length === 0 ? undefined : Math.min(...timesMs);
