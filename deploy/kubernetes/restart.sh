@@ -16,10 +16,11 @@ BLIND='so this cannot check that all members are up. Nothing was changed. See do
 field() { kubectl get "statefulset/$name" --output "jsonpath={$1}"; }
 pods() { kubectl get pods --selector "app.kubernetes.io/name=$name${1:-}" --output 'jsonpath={.items[*].metadata.name}'; }
 
-# Prints True for a pod that is ready. A time comes first if it is being deleted.
-readiness() {
-  state='{range .items[*]}{.metadata.deletionTimestamp}{.status.conditions[?(@.type=="Ready")].status}{end}'
-  kubectl get pods --field-selector "metadata.name=$1" --output "jsonpath=$state"
+# Prints REVISION/True for a pod that is ready, with a time before True if it is being deleted, and nothing if it is gone.
+# One call tells all that, because a new pod can take the name between two.
+state_of() {
+  fields='{.metadata.labels.controller-revision-hash}/{.metadata.deletionTimestamp}{.status.conditions[?(@.type=="Ready")].status}'
+  kubectl get pods --field-selector "metadata.name=$1" --output "jsonpath={range .items[*]}$fields{end}"
 }
 
 evict() {
@@ -54,7 +55,8 @@ survey() {
   problem='' order='' count=0 members='' is_any_down='' learners='' unknown=''
   for pod in $all; do
     count=$((count + 1))
-    state=$(readiness "$pod") || exit
+    state=$(state_of "$pod") || exit
+    state=${state#*/}
     [ "$state" = True ] || problem="$pod is not ready"
     if [ -n "$asks" ]; then answer=$(ask "$pod"); else answer="serving $count"; fi
     # shellcheck disable=SC2086
@@ -96,8 +98,8 @@ await_all() {
   while survey && [ -n "$problem" ]; do
     remaining=$(pods "$outdated")
     for pod in $remaining; do
-      state=$(readiness "$pod")
-      case $state in True | [0-9]*) ;; *) evict "$pod" || true ;; esac
+      state=$(state_of "$pod")
+      case $state in '' | "$revision"/* | */True | */[0-9]*) ;; *) evict "$pod" || true ;; esac
     done
     [ $(($(date +%s) - since)) -lt "$HOUR" ] ||
       fail "No further pod may stop, because $problem. See docs/RUNBOOK.md#one-member-is-down"

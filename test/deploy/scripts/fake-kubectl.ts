@@ -72,7 +72,7 @@ function create(site: FakeSite, { args, cwd, input }: Call): string {
     return prints(`job.batch/${args[2]}\n`);
   }
   if (args[1] === '--raw') {
-    site.pods.delete(idIn(JSON.parse(input).metadata.name));
+    site.evict(idIn(JSON.parse(input).metadata.name));
     site.done.add(`evict ${JSON.parse(input).metadata.name}`);
     return '';
   }
@@ -94,7 +94,7 @@ function get(site: FakeSite, args: readonly string[]): string {
   if (args[1] === 'pvc') return prints([...site.claims.keys()].map((id) => `data-${podOf(id)}`).join(' '));
   if (args[1] === 'pods') {
     const named = flag(args, '--field-selector');
-    if (named !== '') return prints(word(site.running(idIn(named))));
+    if (named !== '') return prints(filled(template, fieldsOf(site, `pod/${idIn(named)}`)));
     const [, except] = flag(args, '--selector').split('!=');
     const pods = [...site.pods].filter(([, { revision }]) => String(revision) !== except);
     return prints(pods.map(([id]) => podOf(id)).join(' '));
@@ -104,6 +104,13 @@ function get(site: FakeSite, args: readonly string[]): string {
   const value = { [NAME]: args[1], ...fields }[template];
   assert(value !== undefined || template.startsWith('{.data.'), `The stand-in does not know ${args.join(' ')}`);
   return prints(String(value ?? ''));
+}
+
+/** Fills in the template of a list that has one object or none. */
+function filled(template: string, fields: Record<string, unknown> | undefined): string {
+  if (fields === undefined) return '';
+  const [, item = ''] = /^{range \.items\[\*\]}(.*){end}$/.exec(template) ?? assert.fail(`No list: ${template}`);
+  return item.replace(/{.*?}/g, (field) => String(fields[field] ?? assert.fail(`The stand-in does not know ${field}`)));
 }
 
 /** Returns what each template of an object prints. Undefined if there is no such object. */
@@ -127,6 +134,7 @@ function fieldsOf(site: FakeSite, object: string): Record<string, unknown> | und
         pod && {
           '{.status.conditions[?(@.type=="Initialized")].status}': word(pod.isStarted),
           '{.metadata.labels.controller-revision-hash}': pod.revision,
+          '{.metadata.deletionTimestamp}': pod.isEvicted ? '2027-01-15T08:00:00Z' : '',
           [READY]: word(site.running(id)),
           '{.spec.nodeName}': site.nodeOf(id),
         }

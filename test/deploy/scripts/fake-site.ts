@@ -13,6 +13,9 @@ interface Pod {
   readonly revision: number;
   /** Whether it has left the container `store`. */
   isStarted: boolean;
+  isEvicted: boolean;
+  /** The number of calls before it starts, or before it is gone once evicted. */
+  callsLeft: number;
 }
 
 /** Writes the files of a store. Each has the same text, so that a test can find it wherever it has moved. */
@@ -49,6 +52,8 @@ export class FakeSite {
   voters = ['n1', 'n2', 'n3'];
   /** The members that run, but do not answer. */
   silent: readonly string[] = [];
+  /** The number of calls that an evicted pod needs to go, and a new one to start. */
+  lag = 0;
   /** The commands that have left no other trace. */
   readonly done = new Set<string>();
   #volumeCount = 0;
@@ -101,9 +106,16 @@ export class FakeSite {
     if (this.claims.has(id)) this.releasing.add(id);
   }
 
+  evict(id: string): void {
+    const pod = this.pods.get(id);
+    if (pod !== undefined) Object.assign(pod, { isStarted: false, isEvicted: true, callsLeft: this.lag });
+  }
+
   /** Does the work of the controllers and of kubelet. */
   settle(): void {
-    for (const id of this.pods.keys()) if (Number(id.slice(1)) > this.replicas) this.pods.delete(id);
+    for (const [id, pod] of this.pods) {
+      if (Number(id.slice(1)) > this.replicas || (pod.isEvicted && pod.callsLeft === 0)) this.pods.delete(id);
+    }
     for (const id of this.releasing) {
       if (this.pods.has(id)) continue;
       const volume = this.claims.get(id) ?? '';
@@ -111,11 +123,7 @@ export class FakeSite {
       this.claims.delete(id);
       this.releasing.delete(id);
     }
-    for (let index = 1; index <= this.replicas; index += 1) {
-      const id = `n${index}`;
-      const pod = this.pods.get(id) ?? this.#createPod(id);
-      pod.isStarted ||= existsSync(join(this.dataOf(id), 'stele.sqlite')) && !existsSync(join(this.viewOf(id), id));
-    }
+    for (let index = 1; index <= this.replicas; index += 1) this.#advancePod(`n${index}`);
   }
 
   /** Lists the files of stores on all volumes that exist, by name and text. */
@@ -155,6 +163,12 @@ export class FakeSite {
     };
   }
 
+  #advancePod(id: string): void {
+    const pod = this.pods.get(id) ?? this.#createPod(id);
+    if (pod.callsLeft > 0) pod.callsLeft -= 1;
+    else pod.isStarted ||= existsSync(join(this.dataOf(id), 'stele.sqlite')) && !existsSync(join(this.viewOf(id), id));
+  }
+
   #createPod(id: string): Pod {
     if (!this.claims.has(id)) {
       const volume = `${id}-${++this.#volumeCount}`;
@@ -162,7 +176,7 @@ export class FakeSite {
       this.volumes.set(volume, false);
       mkdirSync(this.dataOf(id), { recursive: true });
     }
-    const pod = { revision: this.revision, isStarted: false };
+    const pod = { revision: this.revision, isStarted: false, isEvicted: false, callsLeft: this.lag };
     this.pods.set(id, pod);
     this.refresh(id);
     return pod;

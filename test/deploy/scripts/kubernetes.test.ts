@@ -53,6 +53,23 @@ test('as-admin.sh leaves no key behind if it is killed, as by its time limit', a
   expect(code).toBeGreaterThan(0);
 });
 
+// Between them, these lags let a pod be replaced after each call of a round of polling.
+test.concurrent.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12])(
+  'restart.sh evicts each pod once if it takes %i calls to go',
+  async (lag) => {
+    const procedure: Procedure = {
+      command: 'restart.sh',
+      given: (site) => {
+        site.lag = lag;
+      },
+      end: { outdated: 0 },
+      upMin: 2,
+    };
+    const { said } = await Rehearsal.of(procedure, (rehearsal) => rehearsal.run());
+    expect(said.match(/^\S+(?= restarts$)/gm)).toEqual(['stele-3', 'stele-2', 'stele-1']);
+  },
+);
+
 describe.concurrent.each(Object.entries(PROCEDURES))('%s', (title, procedure) => {
   let undisturbed: Promise<readonly NumberedCall[]> | undefined;
   const calls = () => {
