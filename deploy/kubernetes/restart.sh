@@ -92,11 +92,18 @@ check_first() {
   [ "$size" -le "$replicas" ] || fail "A member is down. $numbers"
 }
 
+# With yet another template, each new pod would be outdated too, and be evicted without end.
+outdated_pods() {
+  pods ",controller-revision-hash!=$revision" || exit
+  present=$(field .status.updateRevision) || exit
+  [ "$present" = "$revision" ] || fail 'The template has changed meanwhile. Run this again, unless it runs elsewhere.'
+}
+
 # Replaces the outdated pods that are not ready, until a ready one may stop.
 await_all() {
   said=''
   while survey && [ -n "$problem" ]; do
-    remaining=$(pods "$outdated")
+    remaining=$(outdated_pods)
     for pod in $remaining; do
       state=$(state_of "$pod")
       case $state in '' | "$revision"/* | */True | */[0-9]*) ;; *) evict "$pod" || true ;; esac
@@ -122,11 +129,10 @@ kubectl rollout restart "statefulset/$name"
 generation=$(field .metadata.generation)
 kubectl wait "statefulset/$name" --for "jsonpath={.status.observedGeneration}=$generation" >/dev/null
 revision=$(field .status.updateRevision)
-outdated=",controller-revision-hash!=$revision"
 since=$(date +%s)
 await_all
 
-while remaining=$(pods "$outdated") || exit; [ -n "$remaining" ]; do
+while remaining=$(outdated_pods) || exit; [ -n "$remaining" ]; do
   for pod in $order; do if is_among "$pod" "$remaining"; then break; fi; done
   if is_among "$pod" "$remaining" && evict "$pod"; then
     since=$(date +%s)

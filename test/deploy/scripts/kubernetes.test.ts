@@ -70,6 +70,24 @@ test.concurrent.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12])(
   },
 );
 
+test('restart.sh stops if the template changes while it runs', async () => {
+  const procedure: Procedure = {
+    command: 'restart.sh',
+    given: (site) => {
+      const evict = site.evict.bind(site);
+      site.evict = (id) => {
+        expect(site.revision, 'It evicts a second pod').toBe(2);
+        evict(id);
+        site.revision += 1;
+      };
+    },
+    end: { code: 1, stores: ['n1 old up', 'n2 old up', 'n3 old up'] },
+    upMin: 2,
+  };
+  const { said } = await Rehearsal.of(procedure, (rehearsal) => rehearsal.run());
+  expect(said).toMatch(/^stele-3 restarts\nrestart.sh: The template has changed/);
+});
+
 describe.concurrent.each(Object.entries(PROCEDURES))('%s', (title, procedure) => {
   let undisturbed: Promise<readonly NumberedCall[]> | undefined;
   const calls = () => {
