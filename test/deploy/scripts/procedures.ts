@@ -6,7 +6,7 @@ import { type FakeSite, writeStore } from './fake-site.ts';
 export interface Procedure {
   readonly command: string;
   readonly given?: (site: FakeSite) => void;
-  /** The right end: a part of the site's summary and any exit code but 0, or a refusal that changes nothing. */
+  /** The right end: a part of the site's summary, with a `code` unless it is 0, or a refusal that changes nothing. */
   readonly end: Partial<ReturnType<FakeSite['summary']> & { code: number }> | RegExp;
   /** The number of members that must run at every moment. */
   readonly upMin?: number;
