@@ -1,6 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { connect } from 'nats';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { waitUntilDecided } from '../../src/client/decisions/wait.ts';
 import { BadInputError, createRegisters, RefusedError, type Registers, WaitTimeoutError } from '../../src/index.ts';
 import { createDecisionPublisher } from '../../src/node/nats/decision-publisher.ts';
 import { startNatsServer } from '../support/nats-server.ts';
@@ -70,6 +71,15 @@ describe('waitFor', () => {
     await expect
       .poll(() => caught(impatient.waitFor('orders.18', { timeoutMs: 1_000 })))
       .toMatchObject({ code: 'STELE_WAIT_TIMEOUT', message: expect.stringMatching(/No member serves/) });
+  });
+
+  test('reads ever more rarely while its reads are refused for overload', async () => {
+    const find = vi.fn(() => Promise.reject(new RefusedError(429, 'busy', undefined, true)));
+    const waited = { name: 'a', subject: 'register.decided.a', find, hold: () => () => undefined };
+    const error = await caught(waitUntilDecided(world.client, waited, { timeoutMs: 2_250 }));
+    expect(error).toBeInstanceOf(WaitTimeoutError);
+    // The sixth read is due after 2,325 ms at the earliest.
+    expect(find.mock.calls.length).toBeLessThanOrEqual(5);
   });
 
   test('throws when its time is up, and when its signal is aborted, of which nothing stays', async () => {

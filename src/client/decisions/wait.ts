@@ -5,12 +5,15 @@ import { onAbort } from '../abort.ts';
 import type { Connection } from '../connection.ts';
 import type { WaitOptions } from '../options.ts';
 import type { Decided } from '../outcomes.ts';
+import { missedItsTurn } from '../requests/refetches.ts';
 import { subscribe, type Watched } from './announcements.ts';
 import { ConnectionWatch } from './connection-watch.ts';
 
 /** The time after which a subscription has usually reached all NATS servers of a cluster. */
 const PAUSE_MIN_MS = 100;
 const PAUSE_MAX_MS = 5_000;
+/** The fault that made a read fail may also have lost the event. So it pauses no longer than between two attempts. */
+const RETRY_PAUSE_MAX_MS = 500;
 
 interface Waited extends Pick<Watched, 'subject' | 'hold'> {
   readonly name: string;
@@ -31,10 +34,12 @@ export async function waitUntilDecided(
   signal?.throwIfAborted();
   const wakeup = new Wakeup();
   let lastFailure: unknown;
+  let pauseMaxMs = PAUSE_MAX_MS;
   const look = () =>
     find().catch((error: unknown) => {
       if (!mayPass(error)) throw error;
       lastFailure = error;
+      if (!showsOverload(error)) pauseMaxMs = RETRY_PAUSE_MAX_MS;
       return undefined;
     });
   const subscription = subscribe(connection, subject, { onMessage: wakeup.notify, onRefused: wakeup.fail });
@@ -46,9 +51,10 @@ export async function waitUntilDecided(
   try {
     for (let looks = 0; ; looks += 1) {
       wakeup.reset();
+      pauseMaxMs = PAUSE_MAX_MS;
       const found = await wakeup.unlessFailed(look());
       if (found !== undefined) return found;
-      await wakeup.notified(backoffMs(looks, PAUSE_MIN_MS, PAUSE_MAX_MS) * (0.75 + Math.random() / 4));
+      await wakeup.notified(backoffMs(looks, PAUSE_MIN_MS, pauseMaxMs) * (0.75 + Math.random() / 4));
     }
   } finally {
     endAbort();
@@ -63,6 +69,10 @@ export async function waitUntilDecided(
 function mayPass(error: unknown): boolean {
   if (error instanceof RefusedError) return error.status === 429 || error.status === 503;
   return error instanceof UnavailableError;
+}
+
+function showsOverload(error: unknown): boolean {
+  return error instanceof RefusedError && error.status === 429 && !missedItsTurn(error);
 }
 
 /**

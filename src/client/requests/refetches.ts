@@ -14,13 +14,18 @@ export const WAITED_TOO_LONG = notStarted(
   QUEUED,
 );
 
-/** Repeats an operation for as long as it fails only because it waited behind others, which were answered. */
+/** Returns whether an operation failed only because it waited behind others, which were answered. */
+export function missedItsTurn(error: unknown): boolean {
+  return Object(error).cause === QUEUED;
+}
+
+/** Repeats an operation for as long as it misses its turn. */
 export async function untilItsTurn<Result>(operation: () => Promise<Result>): Promise<Result> {
   for (;;) {
     try {
       return await operation();
     } catch (error) {
-      if (Object(error).cause !== QUEUED) throw error;
+      if (!missedItsTurn(error)) throw error;
     }
   }
 }

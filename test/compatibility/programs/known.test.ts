@@ -125,6 +125,13 @@ test.each(CASES)('a program works well although %s', async (_, { program, figure
   expect((await run(program, await buildOf(), 0))[figure] ?? 0).toBeLessThanOrEqual(max);
 });
 
+// In the first stall the reads miss their turn in the slow start. In the second they get no answer.
+test.each([4_000, 6_000])('waiters see their decisions soon after a stall of %i ms', async (faultMs) => {
+  const stall = { fault: 'the connection stalls', faultMs };
+  const figures = await run({ ...PLAIN, ...stall, workload: 'waitFor', calls: 50, timeoutMs: 600 }, await buildOf(), 0);
+  expect(figures['ms of the first round']).toBeLessThanOrEqual(faultMs + 600);
+});
+
 test('the checker finds a library that writes one register at a time', async () => {
   const before = await buildOf();
   const after: Build = () => {
