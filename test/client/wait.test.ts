@@ -2,7 +2,14 @@ import { getEventListeners } from 'node:events';
 import { connect } from 'nats';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { waitUntilDecided } from '../../src/client/decisions/wait.ts';
-import { BadInputError, createRegisters, RefusedError, type Registers, WaitTimeoutError } from '../../src/index.ts';
+import {
+  BadInputError,
+  createRegisters,
+  RefusedError,
+  type Registers,
+  UnavailableError,
+  WaitTimeoutError,
+} from '../../src/index.ts';
 import { createDecisionPublisher } from '../../src/node/nats/decision-publisher.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { PATIENT, unhurried } from '../support/patient.ts';
@@ -73,8 +80,11 @@ describe('waitFor', () => {
       .toMatchObject({ code: 'STELE_WAIT_TIMEOUT', message: expect.stringMatching(/No member serves/) });
   });
 
-  test('reads ever more rarely while its reads are refused for overload', async () => {
-    const find = vi.fn(() => Promise.reject(new RefusedError(429, 'busy', undefined, true)));
+  test.each([
+    ['are refused for overload', new RefusedError(429, 'busy', undefined, true)],
+    ['get no answer', new UnavailableError('silent')],
+  ])('reads ever more rarely while its reads %s', async (_, failure) => {
+    const find = vi.fn(() => Promise.reject(failure));
     const waited = { name: 'a', subject: 'register.decided.a', find, hold: () => () => undefined };
     const error = await caught(waitUntilDecided(world.client, waited, { timeoutMs: 2_250 }));
     expect(error).toBeInstanceOf(WaitTimeoutError);

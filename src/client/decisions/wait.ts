@@ -12,8 +12,6 @@ import { ConnectionWatch } from './connection-watch.ts';
 /** The time after which a subscription has usually reached all NATS servers of a cluster. */
 const PAUSE_MIN_MS = 100;
 const PAUSE_MAX_MS = 5_000;
-/** The fault that made a read fail may also have lost the event. So it pauses no longer than between two attempts. */
-const RETRY_PAUSE_MAX_MS = 500;
 
 interface Waited extends Pick<Watched, 'subject' | 'hold'> {
   readonly name: string;
@@ -39,7 +37,8 @@ export async function waitUntilDecided(
     find().catch((error: unknown) => {
       if (!mayPass(error)) throw error;
       lastFailure = error;
-      if (!showsOverload(error)) pauseMaxMs = RETRY_PAUSE_MAX_MS;
+      // After any other failure, an early read could add to an overload, or fetch a large value twice.
+      if (missedItsTurn(error)) pauseMaxMs = PAUSE_MIN_MS;
       return undefined;
     });
   const subscription = subscribe(connection, subject, { onMessage: wakeup.notify, onRefused: wakeup.fail });
@@ -69,10 +68,6 @@ export async function waitUntilDecided(
 function mayPass(error: unknown): boolean {
   if (error instanceof RefusedError) return error.status === 429 || error.status === 503;
   return error instanceof UnavailableError;
-}
-
-function showsOverload(error: unknown): boolean {
-  return error instanceof RefusedError && error.status === 429 && !missedItsTurn(error);
 }
 
 /**

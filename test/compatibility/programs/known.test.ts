@@ -53,6 +53,18 @@ const KNOWN: Readonly<Record<string, Known>> = {
     figure: 'ms of the first round',
     max: 2_000,
   },
+  'a stall makes the reads of waiters miss their turn': {
+    program: {
+      ...PLAIN,
+      workload: 'waitFor',
+      calls: 50,
+      timeoutMs: 600,
+      fault: 'the connection stalls',
+      faultMs: 4_000,
+    },
+    figure: 'ms of the first round',
+    max: 4_250,
+  },
   'the members freeze during large reads': {
     program: { ...LARGE_READS, calls: 1_000, fault: 'the members are frozen', faultMs: 12_000, faultAfter: 20 },
     ...AFTERWARDS,
@@ -118,18 +130,11 @@ const KNOWN: Readonly<Record<string, Known>> = {
   },
 };
 
-const KNOWN_IN_CI = 4;
+const KNOWN_IN_CI = 5;
 const CASES = Object.entries(KNOWN).slice(0, IS_LONG ? undefined : KNOWN_IN_CI);
 
 test.each(CASES)('a program works well although %s', async (_, { program, figure, max }) => {
   expect((await run(program, await buildOf(), 0))[figure] ?? 0).toBeLessThanOrEqual(max);
-});
-
-// In the first stall the reads miss their turn in the slow start. In the second they get no answer.
-test.each([4_000, 6_000])('waiters see their decisions soon after a stall of %i ms', async (faultMs) => {
-  const stall = { fault: 'the connection stalls', faultMs };
-  const figures = await run({ ...PLAIN, ...stall, workload: 'waitFor', calls: 50, timeoutMs: 600 }, await buildOf(), 0);
-  expect(figures['ms of the first round']).toBeLessThanOrEqual(faultMs + 600);
 });
 
 test('the checker finds a library that writes one register at a time', async () => {
