@@ -9,8 +9,9 @@ import type { KnownPeers } from './known-peers.ts';
  * Decides when this member draws requests away from a peer: while a majority answers this member, and that peer does
  * not, although NATS still has its subscriptions. `QueueWeight` carries it out.
  *
- * A heartbeat goes to all peers at once, so a member that is cut off misses them all at once. A peer counts as silent after
- * half the time for reporting it as down, or as soon as it has missed its probes and a majority has answered since.
+ * A peer counts as silent after half the time for reporting it as down, or as soon as it has missed its probes and a
+ * majority has answered since. A member can be cut off between the answers to one heartbeat, and then misses some peers a
+ * heartbeat before the others. So taking weight needs a majority that has answered a heartbeat later than keeping it does.
  * Weight without need costs subscriptions, and ends with the peer's answer.
  */
 
@@ -70,11 +71,13 @@ export class Weight {
     const withinMs = settings.peerSilentMs / 2;
     // Until the peers have had that time, the weight of the last epoch stays.
     if (clock.now() - this.#startedMs < withinMs) return;
-    const answering = this.#peers.answering(withinMs).filter((member) => !this.#isConfirmed(member));
+    const answeringIn = (ms: number) => this.#peers.answering(ms).filter((member) => !this.#isConfirmed(member));
+    const isMajority = (peers: readonly MemberId[]) => rules.mayTakeWrites(1 + peers.length, members);
+    const answering = answeringIn(withinMs);
     const isMissingOne = this.#peers.staying().some((member) => !answering.includes(member) && !this.#isGone(member));
-    const hasMajority = rules.mayTakeWrites(1 + answering.length, members);
-    const isWanted = store.identity.epoch !== NO_EPOCH && isMissingOne && hasMajority;
-    if (mayTake || !isWanted) takeWeight?.(isWanted);
+    const isWanted = store.identity.epoch !== NO_EPOCH && isMissingOne && isMajority(answering);
+    if (!isWanted) takeWeight?.(false);
+    else if (mayTake && isMajority(answeringIn(withinMs - settings.heartbeatMs))) takeWeight?.(true);
   }
 
   #isConfirmed(suspect: MemberId): boolean {

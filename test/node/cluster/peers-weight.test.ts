@@ -47,6 +47,20 @@ test('a member that was cut off takes no weight between the first answers', asyn
   expect(weight.isTaken).toBe(false);
 });
 
+test('a member that is cut off between the answers to one heartbeat takes no weight', async () => {
+  const { beats } = started(3);
+  await beats(2, ['n2', 'n3']);
+  await beats(1, ['n2']);
+  expect(await beats(3, [])).toEqual([false, false, false]);
+});
+
+test('a member keeps its weight although its majority misses one heartbeat', async () => {
+  const { beats } = started(3);
+  await beats(2, ['n2', 'n3']);
+  await beats(2, ['n2']);
+  expect(await beats(2, [])).toEqual([true, false]);
+});
+
 test('a peer that has never answered is missed too, and until then the weight of the last epoch stays', async () => {
   expect(await started(3).beats(2, ['n2'])).toEqual([undefined, true]);
 });
