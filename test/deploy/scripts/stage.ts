@@ -31,8 +31,8 @@ export const fails = (text: string, code = 1) => `echo ${quoted(text)} >&2; exit
 export const FAILURES = {
   'an error': () => fails('error: the stand-in fails'),
   // A child holds the output open, as under a wrapper of kubectl. Calls beside it get the time to end first.
-  'a hang': () =>
-    `trap 'rm "$STAGE/hanging"; exit 143' TERM; /bin/sleep 0.8; : >"$STAGE/hanging"; /bin/sleep 200 & wait`,
+  // The lock tells `sleep` of the hang, and ends with it under any signal.
+  'a hang': () => '/bin/sleep 0.8; exec 9>"$STAGE/hanging"; flock 9; /bin/sleep 200 & wait',
   'a lost answer': (perform: () => string) => `(${perform()}) >/dev/null; ${fails('error: the answer is lost')}`,
   'an end without a word': () => 'exit 0',
 } satisfies Record<string, (perform: () => string) => string>;
