@@ -2,15 +2,15 @@ import { expect, test } from 'vitest';
 import { HEARTBEAT_MS, processOf, world } from './peers-world.ts';
 
 /** Starts the peers of n1. `beats` lets some of them answer each of several heartbeats, and returns the weight after each. */
-function started(members: number) {
-  const made = world({ members });
+function started(members: number, heartbeatMs = HEARTBEAT_MS) {
+  const made = world({ members, heartbeatMs });
   made.peers.start();
   const beats = async (count: number, answering: readonly string[], meanwhile?: () => void) => {
     const weights: (boolean | undefined)[] = [];
     while (weights.length < count) {
       for (const member of answering) await made.welcome(member);
       meanwhile?.();
-      await made.clock.pass(HEARTBEAT_MS);
+      await made.clock.pass(heartbeatMs);
       weights.push(made.weight.isTaken);
     }
     return weights;
@@ -25,6 +25,27 @@ test('a member has weight from the second unanswered heartbeat of a peer until i
   expect(await beats(3, ['n2', 'n3'])).toEqual([undefined, false, false]);
   expect(await beats(5, ['n2'])).toEqual([false, true, true, true, true]);
   expect(await beats(1, ['n2', 'n3'])).toEqual([false]);
+});
+
+test.each([1_750, 2_000, 3_000])('a member takes weight with a heartbeat every %i ms too', async (heartbeatMs) => {
+  const { beats } = started(3, heartbeatMs);
+  expect(await beats(2, ['n2', 'n3'])).toEqual([false, false]);
+  expect(await beats(3, ['n2'])).toEqual([true, true, true]);
+});
+
+test.each([900, 1_400])('a member takes weight although a round trip takes %i ms', async (roundTripMs) => {
+  const { beats, clock, heartbeats, heartbeatOf, peers, weight } = started(3);
+  await beats(2, ['n2', 'n3']);
+  const heartbeat = heartbeatOf('n2');
+  const weights: (boolean | undefined)[] = [];
+  while (weights.length < 4) {
+    peers.noteSender(processOf('n2'));
+    const asked = heartbeats.at(-1);
+    clock.setTimeout(() => asked?.answer({ type: 'welcome', sender: heartbeat.credentials, heartbeat }), roundTripMs);
+    await clock.pass(HEARTBEAT_MS);
+    weights.push(weight.isTaken);
+  }
+  expect(weights).toEqual([false, true, true, true]);
 });
 
 test.each([

@@ -25,6 +25,7 @@ export function world({
   members = 3,
   enrolled = true,
   epoch = 0,
+  heartbeatMs = HEARTBEAT_MS,
   known = {} as Record<string, Partial<PeerRecord>>,
 } = {}) {
   const names = Array.from({ length: members }, (_, index) => `n${index + 1}`);
@@ -50,7 +51,7 @@ export function world({
   } = contextOf({
     members: names,
     ports: { takeWeight: (isTaken) => Object.assign(weight, { isTaken }) },
-    settings: { heartbeatMs: HEARTBEAT_MS, peerSilentMs: PEER_SILENT_MS },
+    settings: { heartbeatMs, peerSilentMs: PEER_SILENT_MS },
     credentials: () => processOf('n1', { incarnation: 2, commits: store.commits }),
     store: {
       commits: 5,
