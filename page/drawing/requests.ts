@@ -19,6 +19,8 @@ interface Attempt {
 
 const SETTLED: readonly (string | undefined)[] = ['won', 'lost', 'decided', 'empty'];
 const IN_DOUBT = { write: 'unknown', read: 'unavailable' } as const;
+/** How far the clocks of the page and a member may differ. */
+const SKEW_MS_MAX = 1_000;
 
 /** Gathers the attempts that members report into the requests that clients made. */
 export class Requests {
@@ -50,7 +52,8 @@ export class Requests {
     const key = JSON.stringify([operation, register, value, opId]);
     const earlier = this.#latest.get(key) ?? [];
     // Without an operation id, only a request that is still open can be the one that is sent again.
-    const attempts = opId === undefined && earlier.some(isSettled) ? [] : earlier;
+    const isOver = earlier.some((one) => isSettled(one) && !mayBeOneCall(one.called, called));
+    const attempts = opId === undefined && isOver ? [] : earlier;
     const attempt = { called };
     attempts.push(attempt);
     this.#latest.set(key, attempts);
@@ -58,6 +61,11 @@ export class Requests {
     this.#requests.delete(attempts);
     this.#requests.add(attempts);
   }
+}
+
+/** The page and a member both report a call of the page, each by its own clock. So either report can come first. */
+function mayBeOneCall(earlier: Called, later: Called): boolean {
+  return (earlier.member === undefined) !== (later.member === undefined) && later.atMs - earlier.atMs < SKEW_MS_MAX;
 }
 
 function isSettled({ outcome }: Attempt): boolean {
