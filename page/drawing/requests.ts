@@ -13,6 +13,9 @@ export interface Request extends Omit<Called, 'type'> {
 
 interface Attempt {
   readonly called: Called;
+  /** The attempts of its request, and those of the same request before it. */
+  readonly attempts: Attempt[];
+  readonly earlier: Attempt[];
   outcome?: string;
   answer?: string | undefined;
 }
@@ -36,7 +39,8 @@ export class Requests {
   take(event: RecordedEvent): void {
     if (event.type === 'called') this.#add(event);
     if (event.type === 'returned') {
-      Object.assign(this.#unanswered.get(event.id) ?? {}, { outcome: event.outcome, answer: event.value });
+      const attempt = this.#unanswered.get(event.id);
+      if (attempt !== undefined) this.#pair(Object.assign(attempt, { outcome: event.outcome, answer: event.value }));
       this.#unanswered.delete(event.id);
     }
     // No report may ever tell how the attempts at this member ended.
@@ -52,20 +56,33 @@ export class Requests {
     const key = JSON.stringify([operation, register, value, opId]);
     const earlier = this.#latest.get(key) ?? [];
     // Without an operation id, only a request that is still open can be the one that is sent again.
-    const isOver = earlier.some((one) => isSettled(one) && !mayBeOneCall(one.called, called));
-    const attempts = opId === undefined && isOver ? [] : earlier;
-    const attempt = { called };
+    const attempts = opId === undefined && earlier.some(isSettled) ? [] : earlier;
+    const attempt = { called, attempts, earlier };
     attempts.push(attempt);
     this.#latest.set(key, attempts);
     this.#unanswered.set(id, attempt);
     this.#requests.delete(attempts);
     this.#requests.add(attempts);
   }
+
+  /** The page and a member both report a read of the page, each by its own clock. So one can end before the other begins. */
+  #pair(attempt: Attempt): void {
+    const { attempts, earlier } = attempt;
+    const [other] = earlier;
+    if (other === undefined || earlier.length > 1 || attempts.length > 1 || !isOneCall(other, attempt)) return;
+    this.#requests.delete(earlier);
+    // The first attempt names the client.
+    attempts.splice(isOfPage(other) ? 0 : 1, 0, other);
+  }
 }
 
-/** The page and a member both report a call of the page, each by its own clock. So either report can come first. */
-function mayBeOneCall(earlier: Called, later: Called): boolean {
-  return (earlier.member === undefined) !== (later.member === undefined) && later.atMs - earlier.atMs < SKEW_MS_MAX;
+function isOfPage({ called }: Attempt): boolean {
+  return called.member === undefined;
+}
+
+function isOneCall(first: Attempt, second: Attempt): boolean {
+  const isSameAnswer = first.outcome === second.outcome && first.answer === second.answer;
+  return isSameAnswer && isOfPage(first) !== isOfPage(second) && second.called.atMs - first.called.atMs < SKEW_MS_MAX;
 }
 
 function isSettled({ outcome }: Attempt): boolean {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Requests } from '../../page/drawing/requests.ts';
+import { type Request, Requests } from '../../page/drawing/requests.ts';
 import type { RecordedEvent } from '../../page/recording.ts';
 
 /** A read of half a millisecond, as the page or a member reports it. */
@@ -12,11 +12,13 @@ function read(by: 'page' | 'n1', atMs: number, outcome = 'decided'): RecordedEve
   ];
 }
 
-function outcomesOf(...reads: RecordedEvent[][]): (string | undefined)[] {
+function requestsOf(...reads: RecordedEvent[][]): Request[] {
   const requests = new Requests();
   for (const event of reads.flat().sort((a, b) => a.atMs - b.atMs)) requests.take(event);
-  return requests.all.map(({ outcome }) => outcome);
+  return requests.all;
 }
+
+const outcomesOf = (...reads: RecordedEvent[][]) => requestsOf(...reads).map(({ outcome }) => outcome);
 
 test.each([-200, -2, 0.1, 2, 200])('a read of the page is listed once if a member is %d ms ahead', (aheadMs) => {
   const pressed = (atMs: number, outcome: string) => [read('page', atMs, outcome), read('n1', atMs + aheadMs, outcome)];
@@ -30,5 +32,18 @@ test.each([
   ['page', 'n1', 5_000],
   ['n1', 'page', 5_000],
 ] as const)('reads that %s and %s report %d ms apart are both listed', (first, second, apartMs) => {
-  expect(outcomesOf(read(first, 0, 'empty'), read(second, apartMs))).toEqual(['empty', 'decided']);
+  expect(outcomesOf(read(first, 0), read(second, apartMs))).toEqual(['decided', 'decided']);
+});
+
+test.each([
+  ['n1', 'page', 'unavailable'],
+  ['n1', 'page', 'decided'],
+  ['page', 'n1', 'decided'],
+] as const)('a read that %s reports as empty does not hide one that %s reports as %s', (first, second, outcome) => {
+  expect(outcomesOf(read(first, 0, 'empty'), read(second, 500, outcome))).toEqual(['empty', outcome]);
+});
+
+test.each([-2, 0.1, 2])('the page is named as the reader, after another one, if a member is %d ms ahead', (aheadMs) => {
+  const listed = requestsOf(read('n1', 0, 'empty'), read('page', 500), read('n1', 500 + aheadMs));
+  expect(listed.map(({ client }) => client)).toEqual(['a client', 'The page']);
 });
